@@ -87,7 +87,7 @@ internal static class CommandCommand
         }
 
         replies.Array(arguments.Count - 2);
-        for (var i = 2; i < arguments.Count && !context.IsLocalReplyTooLarge; i++)
+        for (var i = 2; i < arguments.Count && context.TryHoldLocalReply(); i++)
         {
             if (CommandCatalog.Find(arguments[i]) is { } command)
                 Info(replies, command);

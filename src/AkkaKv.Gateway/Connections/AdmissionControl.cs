@@ -40,6 +40,10 @@ internal sealed class AdmissionControl(ClientRegistry clients, ClientMemory memo
             _connected[network] = _connected.GetValueOrDefault(network) + 1;
         if (IsUnauthenticated(client))
             _nodes[client] = _unauthenticated.AddLast(client);
+
+        // Like a table, those without a login may take a quarter of the memory.
+        while (_unauthenticated.Count > Math.Max(1, memory.Limit / 4 / ClientConnection.ObjectBytes))
+            TryEvictOldest();
     }
 
     /// <summary>Unregisters a client that has ended.</summary>
@@ -67,16 +71,24 @@ internal sealed class AdmissionControl(ClientRegistry clients, ClientMemory memo
     /// </summary>
     private bool TryEvictUnauthenticated()
     {
-        while (_unauthenticated.First?.Value is { } oldest)
+        while (_unauthenticated.Count > 0)
         {
-            RemoveUnauthenticated(oldest);
-            if (!IsUnauthenticated(oldest))
-                continue;
-            oldest.Abort();
-            return true;
+            if (TryEvictOldest())
+                return true;
         }
 
         return false;
+    }
+
+    /// <summary>Takes the oldest client from the list, and disconnects it unless it has logged in or left.</summary>
+    private bool TryEvictOldest()
+    {
+        var oldest = _unauthenticated.First!.Value;
+        RemoveUnauthenticated(oldest);
+        if (!IsUnauthenticated(oldest))
+            return false;
+        oldest.Abort();
+        return true;
     }
 
     /// <summary>

@@ -44,7 +44,7 @@ internal static class CursorCommands
             context.Replies.Error(reader.Error ?? $"Cursor not found, id: {Errors.Quote(arguments[3])}");
 
         // The client gets an error instead of this row, and must not continue without it.
-        if (context.IsLocalReplyTooLarge)
+        if (!context.TryHoldLocalReply())
             cursors.Delete(id, user, context.Gateway.Now);
     }
 

@@ -17,7 +17,7 @@ internal sealed class ClientMemory
     /// <summary>A request or reply of up to this size never waits and is never refused, so that short commands always work.</summary>
     public const int ShortBytesMax = 4 * 1024;
 
-    /// <summary>Up to this size, work needs no reservation while <see cref="HasRoomForSmallWork"/>.</summary>
+    /// <summary>Up to this size, work need not wait behind longer work, see <see cref="IsSmallAndFits"/>.</summary>
     public const int SmallWorkBytesMax = 256 * 1024;
 
     /// <summary>The buffers of a client that does small work stay within this size.</summary>
@@ -63,15 +63,16 @@ internal sealed class ClientMemory
     /// <summary>True if clients wait, or buffers take more than is free. Pipelines then advance in small steps.</summary>
     public bool IsShort => Reservations.HasWaiting || BufferBytes > FreeBytes;
 
-    /// <summary>Small work has a sixteenth of the limit to itself, so that it does not wait behind long transfers.</summary>
-    public bool HasRoomForSmallWork => !IsShort || BufferBytes - Volatile.Read(ref _largeBufferBytes) <= Limit / 16;
-
     /// <summary>True if one more connection fits. Connections have more room than subscriptions, which must not lock them out.</summary>
     public bool HasRoomForConnection => KeptBytes < ReservableBytes;
 
     public string Error =>
         $"OOM the command does not fit into the {Limit} bytes that this server has for its clients (see max-memory and "
         + "max-command-memory); it was not executed";
+
+    /// <summary>Small work has a sixteenth of the limit to itself, so that it does not wait behind long transfers.</summary>
+    public bool IsSmallAndFits(long bytes) =>
+        bytes <= SmallWorkBytesMax && (!IsShort || BufferBytes - Volatile.Read(ref _largeBufferBytes) <= Limit / 16);
 
     /// <summary>Records that the buffers of one owner have changed their size.</summary>
     public void ChangeBuffers(long before, long after)

@@ -79,6 +79,22 @@ internal sealed class MemoryCharge(ClientMemory memory)
         Set(requestBytes, outputBytes, keptBytes);
     }
 
+    /// <summary>
+    /// Charges output that grows and cannot wait, until the next <see cref="Set"/>. It may take half of what cannot be reserved, and
+    /// gets false beyond that.
+    /// </summary>
+    /// <param name="bytes">The total of the output.</param>
+    public bool TryHold(long bytes)
+    {
+        if (bytes <= Math.Max(_outputBytes, ClientMemory.SmallWorkBytesMax))
+            return true;
+        if (memory.Bytes + bytes - _outputBytes > (memory.ReservableBytes + memory.Limit) / 2)
+            return false;
+        _outputBytes = bytes;
+        CountBuffers();
+        return true;
+    }
+
     /// <summary>Adds memory that the client is about to keep, until the next <see cref="Set"/>. Returns false if it does not fit.</summary>
     public bool TryKeep(long bytes)
     {

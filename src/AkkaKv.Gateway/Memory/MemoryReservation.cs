@@ -19,8 +19,7 @@ internal enum ReserveOutcome : byte
 /// </summary>
 internal sealed class MemoryReservation(GatewayContext gateway, ClientState client)
 {
-    /// <summary>The outcome for <see cref="WantedBytes"/>.</summary>
-    private ReserveOutcome _outcome = ReserveOutcome.MustWait;
+    private bool _isRefused;
     private long _giveUpAt = Deadline.Never;
 
     public ClientState Client => client;
@@ -29,34 +28,27 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
 
     public LinkedListNode<MemoryReservation> Node => field ??= new(this);
 
-    /// <summary>The size below which the command cannot run.</summary>
-    public long LeastBytes { get; private set; }
+    /// <summary>The size that the client has asked for last.</summary>
+    public long Bytes { get; private set; }
 
-    /// <summary>The size that also covers copies which exist only for a moment. Only one client at a time gets less.</summary>
-    public long WantedBytes { get; private set; }
-
-    /// <summary>The part of <see cref="LeastBytes"/> that the client does not have yet.</summary>
-    public long MissingBytes => LeastBytes - Charge.CommandBytes;
+    /// <summary>The part of <see cref="Bytes"/> that the client does not have yet.</summary>
+    public long MissingBytes => Bytes - Charge.CommandBytes;
 
     /// <summary>True if <see cref="End"/> has anything to do.</summary>
-    public bool IsActive => WantedBytes > 0 || Charge.ReservedBytes > 0;
+    public bool IsActive => Bytes > 0 || Charge.ReservedBytes > 0;
 
     /// <summary>Reserves memory, unless the work is so small that it is enough to charge it before the client's next wait.</summary>
-    public ReserveOutcome ReserveUnlessSmall(long leastBytes, long wantedBytes) =>
-        leastBytes <= ClientMemory.ShortBytesMax
-        || (wantedBytes <= ClientMemory.SmallWorkBytesMax && gateway.ClientMemory.HasRoomForSmallWork)
-            ? ReserveOutcome.Granted
-            : Reserve(leastBytes, wantedBytes);
+    public ReserveOutcome ReserveUnlessSmall(long bytes) =>
+        bytes <= ClientMemory.ShortBytesMax || gateway.ClientMemory.IsSmallAndFits(bytes) ? ReserveOutcome.Granted : Reserve(bytes);
 
-    public ReserveOutcome Reserve(long leastBytes, long wantedBytes)
+    public ReserveOutcome Reserve(long bytes)
     {
-        if (_outcome == ReserveOutcome.Refused)
+        if (_isRefused)
             return ReserveOutcome.Refused;
-        var wasGranted = _outcome == ReserveOutcome.Granted && wantedBytes <= WantedBytes;
-        if ((wasGranted ? leastBytes : wantedBytes) <= Charge.ReservedBytes)
+        if (bytes <= Charge.ReservedBytes)
             return ReserveOutcome.Granted;
-        (LeastBytes, WantedBytes) = (leastBytes, wantedBytes);
-        return _outcome = gateway.ClientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
+        Bytes = bytes;
+        return gateway.ClientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
     }
 
     /// <summary>Raises the reservation towards a size as far as memory is plentiful, and returns its size.</summary>
@@ -72,16 +64,12 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
     public long? Await(long now, bool mayWait)
     {
         _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, gateway.Settings.MemoryWait));
-        _outcome = gateway.ClientMemory.Reservations.Await(this);
-        if (_outcome == ReserveOutcome.MustWait && mayWait && now < _giveUpAt)
+        var outcome = gateway.ClientMemory.Reservations.Await(this);
+        if (outcome == ReserveOutcome.MustWait && mayWait && now < _giveUpAt)
             return _giveUpAt;
-        if (_outcome == ReserveOutcome.MustWait)
-        {
+        if (outcome == ReserveOutcome.MustWait)
             gateway.ClientMemory.Reservations.Leave(this);
-            _outcome = ReserveOutcome.Refused;
-        }
-
-        _giveUpAt = Deadline.Never;
+        (_isRefused, _giveUpAt) = (outcome != ReserveOutcome.Granted, Deadline.Never);
         return null;
     }
 
@@ -89,6 +77,6 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
     public void End()
     {
         gateway.ClientMemory.Reservations.Leave(this);
-        (LeastBytes, WantedBytes, _outcome, _giveUpAt) = (0, 0, ReserveOutcome.MustWait, Deadline.Never);
+        (Bytes, _isRefused, _giveUpAt) = (0, false, Deadline.Never);
     }
 }

@@ -46,7 +46,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
     public ReserveOutcome ReserveForWatch()
     {
         var bytes = (context.Client.Transaction?.MemoryBytes ?? 0) + WatchList.MemoryBytesOf(requests.Arguments.Count, requests.Bytes);
-        return context.Reservation.ReserveUnlessSmall(bytes, bytes + requests.Input.Bytes);
+        return context.Reservation.ReserveUnlessSmall(bytes + requests.Input.Bytes);
     }
 
     /// <summary>An allowance counts twice, because it limits the reply and the temporary memory separately.</summary>
@@ -58,19 +58,19 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
             // The read may well need less than the raised allowance, so it is content with half of what a small heap has.
             var memory = context.Gateway.ClientMemory;
             var least = Math.Max(_exceededBytes * 9 / 8, (memory.ReservableBytes - memory.KeptBytes - input) / 2);
-            return context.Reservation.Reserve(input + Math.Min(RaisedBytes, least), input + (2 * RaisedBytes));
+            return context.Reservation.Reserve(input + Math.Min(2 * RaisedBytes, least));
         }
 
         return input - requests.Input.Bytes <= ClientMemory.ShortBytesMax
             ? ReserveOutcome.Granted
-            : context.Reservation.ReserveUnlessSmall(input, input);
+            : context.Reservation.ReserveUnlessSmall(input);
     }
 
     /// <param name="isOnReplica">True on the replica's thread, which may write any number of replies before one is charged.</param>
     public ReserveOutcome ReserveForReply(bool isOnReplica)
     {
         var bytes = requests.HeldBytes + context.ReplyBytes;
-        return isOnReplica ? context.Reservation.Reserve(bytes, bytes) : context.Reservation.ReserveUnlessSmall(bytes, bytes);
+        return isOnReplica ? context.Reservation.Reserve(bytes) : context.Reservation.ReserveUnlessSmall(bytes);
     }
 
     /// <summary>Limits an attempt without an allowance to the part of the memory that is not reserved. It escalates beyond that.</summary>

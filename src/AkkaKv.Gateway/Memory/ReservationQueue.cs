@@ -1,9 +1,10 @@
 namespace AkkaKv.Gateway.Memory;
 
 /// <summary>
-/// Grants reservations of the <see cref="ClientMemory"/> in the order of arrival. Any number of clients may reserve while buffers take less
-/// than stays free. Beyond that only one client at a time may, until its command ends. Requests and transactions grow in steps, so they
-/// would otherwise fill the memory together, and none could be completed. Thread-safe.
+/// Grants reservations of the <see cref="ClientMemory"/> to the first client that fits, so that a long transfer holds up no shorter one.
+/// Any number of clients may reserve while buffers take less than stays free. Beyond that only one client at a time may, until its command
+/// ends. Requests and transactions grow in steps, so they would otherwise fill the memory together, and none could be completed.
+/// Thread-safe.
 /// </summary>
 internal sealed class ReservationQueue(ClientMemory memory)
 {
@@ -28,14 +29,17 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// <summary>The bytes that can be reserved while as much stays free as the buffers of all but the preferred client take.</summary>
     private long SharedBytes => (memory.FreeBytes - memory.BufferBytes + (_preferred?.Charge.BufferBytes ?? 0)) / 2;
 
-    /// <summary>Grants a reservation if that overtakes no other client.</summary>
+    /// <summary>A stalled client cannot keep its preference from the others.</summary>
+    private bool IsPreferenceFree => _preferred is null || _preferred.Client.IsStalled(memory.Evictor.Now);
+
+    /// <summary>Grants a reservation if it fits now. The preference goes to the clients that wait.</summary>
     public bool TryGrant(MemoryReservation reservation)
     {
         lock (_lock)
         {
-            if ((_hasWaiting && reservation != _preferred) || Offer(reservation) is not { } bytes)
+            if (!Fits(reservation, mayBecomePreferred: !_hasWaiting && IsPreferenceFree))
                 return false;
-            Grant(reservation, bytes);
+            Grant(reservation);
             return true;
         }
     }
@@ -43,30 +47,30 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// <summary>Queues a reservation, or checks one that is queued. Its client is woken when the result may have changed.</summary>
     public ReserveOutcome Await(MemoryReservation reservation)
     {
+        bool isFirst;
         lock (_lock)
         {
-            var isNew = !reservation.Charge.IsWaiting;
-            if (isNew)
+            isFirst = !_hasWaiting;
+            if (!reservation.Charge.IsWaiting)
                 Enqueue(reservation);
-            var isNext = FindNext() == reservation;
-            if (isNext && Offer(reservation) is { } bytes)
+            var next = FindNext();
+            if (next == reservation && Fits(reservation, IsPreferenceFree))
             {
-                Grant(reservation, bytes);
+                Grant(reservation);
                 return ReserveOutcome.Granted;
             }
 
-            if (reservation.LeastBytes > memory.ReservableBytes - memory.KeptBytes || (isNext && !IsObtainable(reservation)))
+            if (next == reservation || reservation.Bytes > memory.ReservableBytes - memory.KeptBytes)
             {
                 Leave(reservation);
                 return ReserveOutcome.Refused;
             }
 
-            WakeNext(); // This client's buffers may be what the next one has waited for.
-            if (!isNew || !isNext)
-                return ReserveOutcome.MustWait;
+            next?.Client.Wake(); // This client's buffers may be what the next one has waited for.
         }
 
-        memory.Evictor.EvictStalledFor(reservation.MissingBytes);
+        if (isFirst)
+            Sweep();
         return ReserveOutcome.MustWait;
     }
 
@@ -96,66 +100,66 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// <summary>Records a change of a waiting client's buffers.</summary>
     public void AddWaitingBytes(long bytes) => Interlocked.Add(ref _waitingBytes, bytes);
 
-    /// <summary>Wakes the client whose turn it is, if it need not wait any longer.</summary>
+    /// <summary>Wakes the next client that need not wait any longer.</summary>
     public void WakeNext()
     {
         if (!_hasWaiting)
             return;
         lock (_lock)
-        {
-            if (FindNext() is { } next && (Offer(next) is not null || !IsObtainable(next)))
-                next.Client.Wake();
-        }
+            FindNext()?.Client.Wake();
     }
 
-    /// <summary>Makes room for the client whose turn it is, at the expense of those that have stalled meanwhile.</summary>
+    /// <summary>Makes room for the clients that wait, at the expense of those that have stalled.</summary>
     public void Sweep()
     {
-        long missingBytes;
+        long neededBytes;
         lock (_lock)
         {
-            if (FindNext() is not { } next)
+            if (!_hasWaiting)
                 return;
-            missingBytes = next.MissingBytes;
+
+            // Only one client can be preferred. The others need half of the memory to stay free.
+            var isOnlyOne = _waiting.Count == 1 && (IsPreferenceFree || _preferred == _waiting.First!.Value);
+            neededBytes = _waiting.Sum(static waiting => waiting.MissingBytes)
+                + (isOnlyOne ? 0 : (memory.ReservableBytes - memory.KeptBytes) / 2);
         }
 
-        memory.Evictor.EvictStalledFor(missingBytes);
+        memory.Evictor.EvictStalledFor(neededBytes);
         WakeNext();
     }
 
-    /// <summary>A client that needs the buffers of other waiting clients lets those go first. If all do, the first is refused.</summary>
+    /// <summary>
+    /// Returns the first client that fits. If none does, and the clients wait only for each other's buffers, it returns one to refuse.
+    /// </summary>
     private MemoryReservation? FindNext()
     {
-        if (_preferred is { Charge.IsWaiting: true })
-            return _preferred;
+        var (isPreferenceFree, mayFitLater) = (IsPreferenceFree, false);
         foreach (var reservation in _waiting)
         {
-            if (IsObtainable(reservation))
+            if (Fits(reservation, isPreferenceFree))
                 return reservation;
+            mayFitLater |= IsObtainable(reservation);
         }
 
-        return _waiting.First?.Value;
+        if (_preferred is { Charge.IsWaiting: true })
+            return IsObtainable(_preferred) ? null : _preferred;
+        return mayFitLater ? null : _waiting.First?.Value;
     }
 
     private bool IsObtainable(MemoryReservation reservation) => reservation.MissingBytes <= ObtainableBytes;
 
-    /// <summary>Returns the bytes by which a reservation can be raised now; null if its client must wait.</summary>
-    private long? Offer(MemoryReservation reservation)
-    {
-        var wanted = Math.Max(0, reservation.WantedBytes - reservation.Charge.CommandBytes);
-        if (wanted <= Math.Max(0, SharedBytes))
-            return wanted;
-        var mayBePreferred = _preferred is null || _preferred == reservation || _preferred.Client.IsStalled(memory.Evictor.Now);
-        var free = memory.FreeBytes;
-        return mayBePreferred && free >= reservation.MissingBytes ? Math.Min(wanted, free) : null;
-    }
+    private bool Fits(MemoryReservation reservation, bool mayBecomePreferred) => FitsWithoutPreference(reservation)
+        || ((mayBecomePreferred || _preferred == reservation) && reservation.MissingBytes <= memory.FreeBytes);
 
-    private void Grant(MemoryReservation reservation, long bytes)
+    private bool FitsWithoutPreference(MemoryReservation reservation) =>
+        reservation.MissingBytes <= Math.Max(0, SharedBytes) || memory.IsSmallAndFits(reservation.Bytes);
+
+    private void Grant(MemoryReservation reservation)
     {
-        if (bytes > Math.Max(0, SharedBytes) || reservation.Charge.CommandBytes + bytes < reservation.WantedBytes)
+        if (!FitsWithoutPreference(reservation))
             _preferred = reservation;
         Dequeue(reservation);
-        reservation.Charge.Reserve(reservation.Charge.CommandBytes + bytes);
+        reservation.Charge.Reserve(reservation.Bytes);
         WakeNext();
     }
 

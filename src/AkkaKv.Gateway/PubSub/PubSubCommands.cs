@@ -182,7 +182,7 @@ internal static class PubSubCommands
         }
 
         context.Replies.Array(found.Count);
-        for (var i = 0; i < found.Count && !context.IsLocalReplyTooLarge; i++)
+        for (var i = 0; i < found.Count && context.TryHoldLocalReply(); i++)
             context.Replies.Bulk(found[i]);
     }
 

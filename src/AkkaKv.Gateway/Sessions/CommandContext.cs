@@ -19,15 +19,10 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
     private const int ReceiversPerCommand = 4;
 
-    /// <summary>A local command may always have a reply of this size, such as a page of a cursor or a chunk of a backup.</summary>
-    private const int LocalReplyBytesMin = 2 * 1024 * 1024;
-
     private ReplyWriter? _replies;
     private int _replyStart;
     private int _commandsLeft;
-
-    /// <summary>The <see cref="LocalReplyBytesMax"/> of the current command; 0 until it is needed.</summary>
-    private int _localReplyBytesMax;
+    private bool _isLocalReplyTooLarge;
 
     public GatewayContext Gateway => gateway;
 
@@ -52,14 +47,6 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
 
     /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
     public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
-
-    /// <summary>Like <see cref="IsReplyTooLarge"/> for a local command, whose limit is lower because it needs no permit.</summary>
-    public bool IsLocalReplyTooLarge => ReplyBytes > LocalReplyBytesMax;
-
-    /// <summary>A local command cannot be repeated, and an operator may need it, so it may take the memory of other buffers.</summary>
-    public int LocalReplyBytesMax => _localReplyBytesMax > 0 ? _localReplyBytesMax : _localReplyBytesMax = (int)Math.Min(
-        gateway.Settings.LocalReplyBytesMax,
-        Math.Max(LocalReplyBytesMin, gateway.ClientMemory.ReservableBytes - gateway.ClientMemory.KeptBytes));
 
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 
@@ -89,7 +76,18 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     }
 
     /// <summary>Marks the start of the current command's reply.</summary>
-    public void BeginReply() => (_replyStart, _localReplyBytesMax) = (Replies.Length, 0);
+    public void BeginReply() => (_replyStart, _isLocalReplyTooLarge) = (Replies.Length, false);
+
+    /// <summary>
+    /// Charges the reply of a local command so far, which cannot wait for memory because it cannot be repeated. Once the result is false,
+    /// the command may stop, and an error replaces its reply.
+    /// </summary>
+    public bool TryHoldLocalReply()
+    {
+        _isLocalReplyTooLarge |= ReplyBytes > gateway.Settings.LocalReplyBytesMax
+            || (ReplyBytes > ClientMemory.ShortBytesMax && !client.Memory.TryHold(ReplyMemoryBytes));
+        return !_isLocalReplyTooLarge;
+    }
 
     /// <summary>Removes what the current command has written.</summary>
     public void DiscardReply() => Replies.Truncate(_replyStart);

@@ -332,7 +332,7 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(_writes.AbortTransaction("ERR Command not allowed inside a transaction"));
             case RouteKind.Forwarded when Client.IsInTransaction:
                 return Follow(_writes.AbortTransaction(ForwardedChange.InTransactionError));
-            case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker) is { } refusal:
+            case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker, Client.Memory) is { } refusal:
                 return Follow(_writes.AddReply(refusal));
             case RouteKind.Exec when route.Tier == ExecutionTier.Log:
                 return Follow(_writes.AddTransaction());
@@ -380,8 +380,7 @@ internal sealed class CommandProcessor : IDisposable
         if (route.Kind != RouteKind.Local || Requests.Bytes <= ClientMemory.SmallWorkBytesMax)
             return ReserveOutcome.Granted;
         var copies = PubSubCommands.IsPublish(command) && !_gateway.Channels.IsEmpty ? 2L : 1L;
-        var bytes = Requests.HeldBytes + (copies * Requests.Bytes);
-        return _context.Reservation.Reserve(bytes, bytes);
+        return _context.Reservation.Reserve(Requests.HeldBytes + (copies * Requests.Bytes));
     }
 
     /// <summary>Returns the step of a command that lacks its reservation; null if it has it.</summary>

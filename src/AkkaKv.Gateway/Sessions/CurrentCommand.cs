@@ -67,7 +67,7 @@ internal sealed class CurrentCommand(
         context.CountCommand();
         reads.NotifyMisses();
         var isLocal = command is LocalCommand && command != CommandTable.Exec;
-        if (isLocal ? context.IsLocalReplyTooLarge : context.IsReplyTooLarge)
+        if (isLocal ? !context.TryHoldLocalReply() : context.IsReplyTooLarge)
         {
             context.DiscardReply();
             context.Replies.Error(isLocal ? StatusErrors.LocalReplyTooLarge : StatusErrors.ReplyTooLarge);

@@ -129,7 +129,7 @@ internal sealed class ProcessorWaits(
         reads.ReleasePermit();
         writes.ReleaseBuffer();
         ChargeBeforeWait();
-        if (context.Reservation.Await(context.Now, mayWait: !IsDraining) is not { } until)
+        if (context.Reservation.Await(context.Now, mayWait: !IsDraining && context.Client.User is not null) is not { } until)
             return ProcessorStep.Continue;
         (Next, Current) = (Continuation.AfterMemoryWait, (WaitReason.Memory, until));
         return ProcessorStep.Wait;

@@ -184,27 +184,30 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     }
 
     /// <summary>
-    /// Reserves the memory for the rest of a request, and as much again for its copy in the write batch. A long value gets its space in one
-    /// step and is never moved; the space for many arguments grows by half. Returns the error if the request must be skipped.
+    /// Reserves the memory for the rest of a request. A long value gets its space in one step and is never moved. The space for many
+    /// arguments grows by half, or by less if memory is short. Returns the error if the request must be skipped.
     /// </summary>
     private string? Reserve()
     {
         var (needed, reserved) = (Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1), Input.ReservedBytes);
         var isPooled = needed <= PooledBytesMax;
         if (!isPooled && IsTooLongForLog(needed))
-            return LargeCommandBudget.MemoryError;
+            return needed > gateway.Settings.LargeReadLimits.MemoryBytes ? LargeCommandBudget.MemoryError : MemoryErrors.Command;
 
         // A pooled buffer doubles by itself when it is three quarters full.
         var capacity = isPooled ? (int)BitOperations.RoundUpToPowerOf2((uint)needed / 3 * 4)
             : needed <= reserved ? reserved
             : Math.Max(needed + SlackBytes, reserved + (reserved / 8));
-        var others = HeldBytes - Input.Bytes;
-        var outcome = reservation.ReserveUnlessSmall(others + capacity, 2 * (others + capacity));
+
+        // The old buffer stays until it has been copied into the new one.
+        var grows = !isPooled && needed > reserved;
+        var others = HeldBytes - Input.Bytes + (grows ? reserved : 0);
+        var outcome = reservation.ReserveUnlessSmall(others + capacity);
         NeedsMemory = outcome == ReserveOutcome.MustWait;
-        if (outcome == ReserveOutcome.Granted && !isPooled && needed > reserved)
+        if (outcome == ReserveOutcome.Granted && grows)
         {
-            var roomy = Math.Min(Math.Min(reserved * 3L / 2, Limits.UploadBytesMax), (client.Memory.ReservedBytes - others) * 3 / 4);
-            Input.Reserve((int)Math.Max(capacity, roomy));
+            var roomy = Math.Max(capacity, Math.Min(reserved * 3L / 2, Limits.UploadBytesMax));
+            Input.Reserve((int)Math.Clamp(reservation.Extend(others + roomy) - others, capacity, roomy));
         }
 
         return outcome == ReserveOutcome.Refused ? gateway.ClientMemory.Error : null;

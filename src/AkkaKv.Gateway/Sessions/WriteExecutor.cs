@@ -135,9 +135,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
         if (transaction.IsDiscarded)
             return AddReply(ImmediateReply.Queued);
 
-        // EXEC copies the transaction into the batch.
-        var bytes = transaction.MemoryBytesWith(command, requestBytes);
-        switch (context.Reservation.ReserveUnlessSmall(bytes, 2 * bytes))
+        switch (context.Reservation.ReserveUnlessSmall(transaction.MemoryBytesWith(command, requestBytes)))
         {
             case ReserveOutcome.MustWait:
                 return WriteOutcome.NeedsMemory;
@@ -251,8 +249,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     {
         if (bytes + movedBytes <= InlineCopyBytesMax || _isBufferReserved)
             return null;
-        var totalBytes = requests.HeldBytes + bytes + (movedBytes * 5L / 4);
-        switch (context.Reservation.Reserve(totalBytes, totalBytes))
+        switch (context.Reservation.Reserve(requests.HeldBytes + bytes + (movedBytes * 5L / 4)))
         {
             case ReserveOutcome.MustWait:
                 return WriteOutcome.NeedsMemory;

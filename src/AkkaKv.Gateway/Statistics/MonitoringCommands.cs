@@ -43,7 +43,7 @@ internal static class MonitoringCommands
         var replies = context.Replies;
         var entries = context.Gateway.SlowLog.Latest((int)Math.Min(count < 0 ? int.MaxValue : count, int.MaxValue));
         replies.Array(entries.Length);
-        foreach (var entry in entries.TakeWhile(_ => !context.IsLocalReplyTooLarge))
+        foreach (var entry in entries.TakeWhile(_ => context.TryHoldLocalReply()))
         {
             replies.Array(6);
             replies.Integer(entry.Id);

@@ -7,6 +7,7 @@ using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
@@ -55,7 +56,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private int? _slot;
     private bool _isCrossSlot;
 
-    /// <summary>The commands with script envelopes and logged messages; null if <see cref="TryPrepare"/> changes nothing.</summary>
+    /// <summary>The commands with script envelopes and logged messages; null if <see cref="AddContext"/> changes nothing.</summary>
     private OperationWriter? _prepared;
 
     /// <summary>The database for the next queued command, which reflects any queued SELECT.</summary>
@@ -200,7 +201,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>Prepares for EXEC. Returns null if the transaction may run, otherwise its <see cref="ImmediateReply"/>.</summary>
     /// <param name="tracker">Tracks the keys of a transaction that is executed as a read; may be null.</param>
-    public byte[]? Prepare(User user, Tracker? tracker)
+    public byte[]? Prepare(User user, Tracker? tracker, MemoryCharge memory)
     {
         if (OnlyReads && tracker is not null)
             Track(gateway.TrackedKeys!, tracker);
@@ -216,18 +217,18 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             return ImmediateReply.NullArray;
         if (gateway.View.Status.Shortage is { } shortage && (_flags & (shortage.RefusedFlags | CommandFlags.GrowsValue)) != 0)
             return ImmediateReply.Error(StatusErrors.For(shortage.Status));
-        return TryPrepare(user) ? null : TooLargeWithContext;
+        return AddContext(user, memory);
     }
 
     /// <summary>Gives the queued scripts, and the messages among them, the permissions and subscriber counts that hold at EXEC.</summary>
-    /// <returns>False if they make the transaction too large for the log.</returns>
-    private bool TryPrepare(User user)
+    /// <returns>The error if they make the transaction too large for the log or the memory; otherwise null.</returns>
+    private byte[]? AddContext(User user, MemoryCharge memory)
     {
         var logsMessages = LogsMessages;
         (_prepared, UnloggedCommands) = (null, LocalCommands);
         var namesUser = _needsCaller && !user.IsUnrestricted;
         if (!namesUser && (!HasScripts || (gateway.Scripts.NeedsNoContext(user) && !logsMessages)))
-            return true;
+            return null;
 
         var (reader, prepared, unlogged) = (new OperationReader(), new OperationWriter(), new List<QueuedCommand>());
         var commands = _commands.Written;
@@ -251,11 +252,15 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             }
 
             if (prepared.Length + Watched.Bytes > PreparedBytesMax)
-                return false;
+                return TooLargeWithContext;
+
+            // The buffer is copied when it grows, and again into the batch.
+            if (!memory.TryHold(2L * prepared.GrownBytes))
+                return ImmediateReply.Error(gateway.ClientMemory.Error);
         }
 
         (_prepared, UnloggedCommands) = (prepared, unlogged.Count > 0 ? unlogged : null);
-        return true;
+        return null;
     }
 
     /// <summary>Checks the queued commands against the user's current permissions. Returns the first denial, or null.</summary>

@@ -27,7 +27,7 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
         replies = replies[(replies.IndexOf((byte)'\n') + 1)..];
         writer.Array(count);
-        var (localBytes, next, bytesMax) = (0, 0, context.LocalReplyBytesMax);
+        var (localBytes, next, bytesMax) = (0, 0, context.Gateway.Settings.LocalReplyBytesMax);
         for (var index = 0; index < count; index++)
         {
             if (next == locals.Count || locals[next].Index != index)
@@ -41,7 +41,8 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
             local.Command.Run(context, local.Arguments);
 
             // A command with an effect has a short reply, and ERR would say that it was not executed.
-            if (context.ReplyBytes <= Math.Max(StatusErrors.LocalReplyTooLarge.Length, bytesMax - localBytes))
+            var fits = context.ReplyBytes <= bytesMax - localBytes && context.Client.Memory.TryHold(context.ReplyMemoryBytes);
+            if (context.TryHoldLocalReply() && (fits || context.ReplyBytes <= StatusErrors.LocalReplyTooLarge.Length))
             {
                 localBytes += context.ReplyBytes;
                 continue;

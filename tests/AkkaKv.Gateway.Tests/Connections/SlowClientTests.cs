@@ -163,8 +163,8 @@ public sealed class SlowClientTests
     [Theory]
     [InlineData("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3145728\r\n", "")]
     [InlineData("MULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2097152\r\n", "\r\n")]
-    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3500000\r\n", "")]
-    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2200000\r\n", "", true)]
+    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$5000000\r\n", "")]
+    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3500000\r\n", "", true)]
     public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail, bool isSpared = false)
     {
         using var fixture = new GatewayFixture(settings => settings with

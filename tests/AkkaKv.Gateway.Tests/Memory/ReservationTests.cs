@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Memory;
 
@@ -40,7 +41,7 @@ public sealed class ReservationTests : IDisposable
     public void Long_values_are_submitted_in_the_array_that_received_them()
     {
         var client = Fixture.Connect();
-        var (first, second) = ("a" + Value[..(2 * MiB)] + "b", "c" + Value[..MiB] + "d");
+        var (first, second) = ("a" + Value[..MiB] + "b", "c" + Value[..(MiB * 5 / 4)] + "d");
         client.Send($"SELECT 15\r\n{RawClient.Wire("SET", "k", Value, "EX", "none")}");
         client.Send($"{RawClient.Wire("MSET", "k", first, "l", second)}INCR n\r\n");
         Assert.Equal(["OK", "-ERR", "OK", "1"], Enumerable.Range(0, 4).Select(_ => client.Read().ToString().Split(' ')[0]));
@@ -91,6 +92,80 @@ public sealed class ReservationTests : IDisposable
         request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
         Assert.Equal("OK", await waiting);
         Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Slow_upload_and_one_that_waits_for_it_hold_up_no_shorter_command(bool hasLease)
+    {
+        Open(static settings => settings with { ClientBytesMax = 5 * MiB, StallTime = TimeSpan.FromHours(1) });
+        var other = Fixture.Connect();
+        for (var i = 0; i < 2; i++)
+            Fixture.Connect().Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${Value.Length}\r\n{Value[..10_000]}");
+        Assert.True(SpinWait.SpinUntil(() => Memory.Reservations.Count == 1, RawClient.Timeout));
+        Fixture.Replica.HasLease = hasLease;
+
+        foreach (var bytes in (int[])[6_000, 110_000, 300_000])
+            Assert.Equal(("OK", bytes), (other.Do("SET", "other", Value[..bytes]), other.Do("GET", "other").Length));
+    }
+
+    /// <summary>Together they leave memory free, but less than the others need to share it.</summary>
+    [Fact]
+    public void Paused_requests_are_evicted_for_those_that_wait()
+    {
+        Open(static settings => settings with { ClientBytesMax = 5 * MiB, StallTime = TimeSpan.FromMilliseconds(50) });
+
+        for (var i = 0; i < 10; i++)
+            Fixture.Connect().Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$300000\r\n{Value[..10_000]}");
+
+        Assert.True(SpinWait.SpinUntil(
+            () => Fixture.Context.Statistics.EvictedClients > 0 && !Memory.Reservations.HasWaiting, RawClient.Timeout));
+        Assert.Equal("OK", Fixture.Connect().Do("SET", "k", Value[..300_000]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Reply_of_a_server_command_gets_only_the_memory_that_others_have_left(bool isInTransaction)
+    {
+        string[] command = ["COMMAND", "INFO", .. Enumerable.Repeat("set", 10)];
+        string[][] commands = isInTransaction
+            ? [["MULTI"], .. Enumerable.Repeat(command, 900), ["EXEC"]]
+            : [[.. command, .. Enumerable.Repeat("set", 9000)]];
+        var client = Fixture.Connect();
+        bool IsRefused() => client.Pipeline(commands)[^1] is var reply && (reply.IsError || reply.Items[^1].IsError);
+
+        Assert.False(IsRefused());
+        HoldLongWrite(Fixture.Connect());
+        Assert.True(IsRefused());
+    }
+
+    [Fact]
+    public void Transaction_needs_memory_for_the_permissions_of_its_scripts()
+    {
+        var patterns = string.Join(' ', Enumerable.Range(0, 100).Select(static i => $"~pattern:{i}:*"));
+        Assert.Null(UserList.Read($"user app on >secret +@all {patterns}", out var users));
+        var client = Open(settings => settings with { ClientBytesMax = 5 * MiB, Users = users }).Connect();
+        client.Require("AUTH", "app", "secret");
+        client.RequireAll([["MULTI"], .. Enumerable.Repeat<string[]>(["EVAL", "return 1", "0"], 5000)]);
+
+        AssertOutOfMemory(client.Do("EXEC"));
+    }
+
+    [Fact]
+    public void Connections_without_a_login_take_at_most_a_quarter_of_the_memory()
+    {
+        Open(static settings => settings with { ClientBytesMax = 2 * MiB });
+        var client = Fixture.Connect();
+        client.Require("CONFIG", "SET", "requirepass", "secret");
+        client.Require("AUTH", "secret");
+
+        for (var i = 0; i < 300; i++)
+            Assert.StartsWith("-NOAUTH", Fixture.Connect().Do("GET", "k"), StringComparison.Ordinal);
+
+        Assert.True(SpinWait.SpinUntil(() => Memory.KeptBytes < MiB * 3 / 4, RawClient.Timeout));
+        Assert.Equal("OK", client.Do("SET", "k", Value[..300_000]));
     }
 
     [Theory]
@@ -186,7 +261,7 @@ public sealed class ReservationTests : IDisposable
         client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${17 * MiB}\r\n{value}");
         Assert.InRange(Memory.BufferBytes, 0, MiB);
         client.Send(value[..MiB] + "\r\n");
-        Assert.Equal(LargeCommandBudget.MemoryError, client.Read().Text);
+        Assert.Equal(MemoryErrors.Command, client.Read().Text);
 
         string[] fields = ["limit", "data_limit", "data_used", "command_limit", "clients_limit", "old_versions_limit", "indexing_limit"];
         Assert.Equal([400, 304, 304, 32, 24, 12, 4], fields.Select(field => client.Info("memory", $"heap_{field}") / MiB));
