@@ -280,6 +280,16 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
+    /// Releases the memory of deleted data between two commands, because the next ones may take its place. It is otherwise kept by holes in
+    /// the slabs and by views, until after the entry. Clients see no change.
+    /// </summary>
+    internal void ReleaseDeletedData()
+    {
+        CompactSlabs(long.MaxValue);
+        _databases.Views.AbandonExceeded(this);
+    }
+
+    /// <summary>
     /// Opens a view of the current state, which stays readable while the writer continues. Dispose the view if it is not read to the end.
     /// </summary>
     /// <param name="only">The single database whose keys to include, without their values; null for everything.</param>
@@ -422,11 +432,13 @@ public sealed partial class KeyValueState
 
     /// <summary>Frees the blocks that nothing needs any more, and fills some of the holes.</summary>
     /// <returns>The rest of the step's budget.</returns>
-    private long CompactSlabs()
+    private long CompactSlabs(long budget = CompactedBytesPerStep)
     {
         _databases.Reclaimer.Reclaim();
-        var budget = _databases.Compact(CompactedBytesPerStep);
-        return Staging.Area?.Databases.Compact(budget) ?? budget;
+        budget = _databases.Compact(budget);
+        budget = Staging.Area?.Databases.Compact(budget) ?? budget;
+        if (budget > 0) _databases.Reclaimer.FreedBytes = 0;
+        return budget;
     }
 
     private void RequireLevel(int level)

@@ -49,6 +49,18 @@ public sealed class ViewGuardTests
     }
 
     [Fact]
+    public void One_deletion_of_many_records_copies_no_more_than_the_share_and_the_memory_of_a_command()
+    {
+        SetKeys(2 * Keys);
+        using var view = _log.State.OpenView();
+        _guard.Check(_log.State);
+
+        _log.Do(["DEL", .. Enumerable.Range(0, 2 * Keys).Select(static key => $"k{key}")]);
+
+        Assert.True(view.IsAbandoned);
+    }
+
+    [Fact]
     public void Flushed_data_counts()
     {
         SetKeys();

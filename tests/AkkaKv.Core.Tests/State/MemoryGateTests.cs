@@ -213,6 +213,38 @@ public sealed class MemoryGateTests
     }
 
     [Fact]
+    public void Deleted_records_release_their_slabs_before_the_next_command_takes_their_place()
+    {
+        Set(_log, Limits(0, dataBytes: 30_000_000, commandBytes: 2_000_000));
+        var keys = Enumerable.Range(0, 400).Select(static key => $"k{key}").ToList();
+        foreach (var key in keys) _log.Do("SETRANGE", key, "60000", "x");
+
+        _log.Run(writer =>
+        {
+            writer.Add(["DEL", .. keys.Where(static (_, index) => index % 4 != 0)]);
+            writer.Add("SET", "next", "1");
+        });
+
+        Assert.InRange(_log.State.TableOf(0)!.Heap.SlabBytes, 6_000_000, 7_000_000);
+    }
+
+    [Fact]
+    public void Flushed_data_is_taken_from_a_view_before_the_next_command_takes_its_place()
+    {
+        Set(_log, Limits(0, dataBytes: 3_000_000, commandBytes: 1_000_000));
+        using var view = _log.State.OpenView();
+        view.RetainedBytesMax = 1_000_000;
+
+        _log.Run(static writer =>
+        {
+            writer.Add("FLUSHALL");
+            writer.Add("SET", "next", "1");
+        });
+
+        Assert.True(view.IsAbandoned);
+    }
+
+    [Fact]
     public void Backup_of_a_store_that_has_passed_its_hard_limit_fits_into_an_empty_one()
     {
         var (restore, target) = (TestRestore.Of(_log.State), TestLog.AtLevel(FeatureLevel.Current));

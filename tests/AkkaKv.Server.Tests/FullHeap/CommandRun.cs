@@ -26,6 +26,9 @@ internal sealed partial class CommandRun(FullStore store, double scale)
     /// <summary>The store whose data is as the setup has created it; 0 if a case has changed it.</summary>
     private int _preparedIn;
 
+    /// <summary>The number of keys that the setup has created.</summary>
+    private long _keys;
+
     /// <summary>The number of cases that have been accepted at some size, minus those that have failed at all sizes.</summary>
     public int AcceptedBalance { get; private set; }
 
@@ -113,7 +116,7 @@ internal sealed partial class CommandRun(FullStore store, double scale)
             await store.PadAsync(freeBytes: int.MaxValue);
         }
 
-        if (_preparedIn == store.Generation) return;
+        if (_preparedIn == store.Generation && !IsEvicted()) return;
         await ClearAsync();
         if (await _setup!.Value.Traffic.SendAsync(store.First) is not null)
         {
@@ -124,7 +127,16 @@ internal sealed partial class CommandRun(FullStore store, double scale)
         }
 
         await store.PadAsync();
-        _preparedIn = store.Generation;
+        (_preparedIn, _keys) = (store.Generation, CountKeys());
+    }
+
+    /// <summary>A case whose data a cache has evicted would prove nothing. A few of many keys may be missing.</summary>
+    private bool IsEvicted() => CountKeys() < _keys - (_keys / 10);
+
+    private long CountKeys()
+    {
+        using var client = store.Connect();
+        return long.Parse(client.Do("DBSIZE"), CultureInfo.InvariantCulture);
     }
 
     private string Dump(string key)

@@ -96,6 +96,24 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         }
     }
 
+    /// <summary>Deletes the padding, and creates as much data of another size with the same request.</summary>
+    public async Task ReplacePaddingAsync()
+    {
+        await PadAsync();
+        using (var client = Connect())
+        {
+            var keys = Enumerable.Range(0, _padding / 50).Select(static key => $"long{key}").ToList();
+            client.Pipeline(
+            [
+                ["SELECT", PaddingDatabase], ["BGREWRITEAOF"],
+                ["DEL", "p", .. Enumerable.Range(0, _padding).Select(static key => $"p{key}")],
+                .. keys.Select(static key => new[] { "SETRANGE", key, $"{50 * PaddingBytes}", "x" }), ["FLUSHDB"],
+            ]);
+        }
+
+        _padding = 0;
+    }
+
     public RawClient Connect(int database = 0, ServerUnderTest? server = null)
     {
         var client = (server ?? First).Connect();

@@ -59,7 +59,8 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         // The kinds of data without an index divide the sections among them. The heaps differ in their sections and policies.
         var ballast = Array.Find(Ballast.All, one => one.Name == data)!;
         var turn = Array.IndexOf(Ballast.All, ballast) + (heap == SmallHeap ? 0 : 1);
-        var store = await StartAsync(heap, isCache: turn % 2 == 0, isWeighted: ballast == Ballast.Collections);
+        var hasFewKeys = ballast == Ballast.Collections; // A cache would evict them all at once.
+        var store = await StartAsync(heap, isCache: turn % 2 == 0 && !hasFewKeys, isWeighted: hasFewKeys);
         var run = new CommandRun(store, scale: heap == SmallHeap ? 2.5 : 7.5);
         await store.FillAsync(ballast);
 
@@ -80,6 +81,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         {
             await Task.WhenAll(store.SnapshotAsync(), Task.Run(() => FullStore.Backup(store.First)));
         }));
+        await store.StepAsync("new data in place of deleted data, beside a snapshot", store.ReplacePaddingAsync);
         if (store.Servers.Count > 1) await store.StepAsync("a follower installs a snapshot", () => InstallAsync(store, ballast));
         await store.StepAsync("commands that a full store accepts", () => GrowAsync(store, ballast));
         await store.StepAsync("a restart", store.RestartAsync);

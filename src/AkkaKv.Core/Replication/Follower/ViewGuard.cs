@@ -67,6 +67,9 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
                     + $"{heap.LimitOf(HeapShare.OldVersions) >> 20} MiB");
         }
 
+        // The entries until the next check may exceed the share by the memory of a command.
+        var room = (Math.Max(0, heap.LeftOf(HeapShare.OldVersions)) + heap.Limit.CommandBytes) / Math.Max(1, _readers.Count);
+        foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + room;
         (_waitingSince, WaitsUntil) = (null, null);
     }
 

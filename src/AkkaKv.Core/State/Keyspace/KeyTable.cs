@@ -212,10 +212,10 @@ internal sealed class KeyTable
     }
 
     /// <summary>Opens a view of the current items.</summary>
-    public TableView OpenView(ItemAccess access)
+    public TableView OpenView(ItemAccess access, Action<long>? onPreserved = null)
     {
         _views.RemoveAll(static old => old.IsClosed);
-        _views.Add(new TableView(this, access));
+        _views.Add(new TableView(this, access, onPreserved));
         return _views[^1];
     }
 

@@ -25,6 +25,16 @@ internal sealed class OpenViews
         _views.Add(view);
     }
 
+    /// <summary>Abandons the views that keep too much, in the middle of an entry.</summary>
+    public void AbandonExceeded(KeyValueState state)
+    {
+        foreach (var view in _views)
+        {
+            view.Measure(state);
+            view.AbandonIfExceeded();
+        }
+    }
+
     /// <summary>Returns true if a view may contain the item. That is any item not written after the newest view opened.</summary>
     public bool MayContain(Item item) => Newest is { } view && item.Version <= view.Position.Index;
 }

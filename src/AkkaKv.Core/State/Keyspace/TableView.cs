@@ -8,7 +8,8 @@ namespace AkkaKv.Core.State;
 /// the old and the new address from the view. The reader takes these copies first, so they use little memory unless it stalls.
 /// </summary>
 /// <param name="access"><see cref="ItemAccess.Copy"/> or <see cref="ItemAccess.KeyOnly"/>.</param>
-internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
+/// <param name="onPreserved">Gets the size of each item that the writer has handed over; may be null.</param>
+internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>? onPreserved) : IDisposable
 {
     /// <summary>The most preserved items in one batch.</summary>
     private const int BatchMax = 256;
@@ -87,19 +88,24 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     public bool Preserve(int partition, ulong hash, BlockAddress old, BlockAddress replacement)
     {
         if (partition < Volatile.Read(ref _nextPartition)) return !IsClosed;
+        var bytes = 0L;
         lock (_gate)
         {
             if (_table is null) return false;
             if (partition < _nextPartition) return true;
             if (old != default && !IsExcluded(old))
             {
-                Enqueue(_table.Heap.Read(old, hash, _view)!, replacement);
+                var item = _table.Heap.Read(old, hash, _view)!;
+                bytes = item.MemoryBytes;
+                Enqueue(item, replacement);
                 Exclude(old);
             }
 
             if (replacement != default) Exclude(replacement);
-            return true;
         }
+
+        onPreserved?.Invoke(bytes);
+        return true;
     }
 
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>

@@ -15,6 +15,9 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// <summary>Users may grow to this size at the hard limit, so that a full store can still be secured.</summary>
     private const long ReservedUserBytes = 1024 * 1024;
 
+    /// <summary>The size of the data before the previous command. Replicas may differ in it, and it affects no result.</summary>
+    private long _previousBytes;
+
     /// <summary>Set when a store that evicts keys executes a command that would wait if eviction were behind.</summary>
     public bool HasUsedRoom { get; set; }
 
@@ -48,6 +51,10 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var waits = mayWait && pressure == MemoryPressure.Evicting;
         if (waits && WaitsForEviction(command)) return false;
         HasUsedRoom = HasUsedRoom || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
+
+        var deletedBytes = Math.Max(context.Databases.Reclaimer.FreedBytes, _previousBytes - use.Bytes);
+        if (deletedBytes > use.Heap.CommandBytes / 2) state.ReleaseDeletedData();
+        _previousBytes = use.Bytes;
 
         // The buffers of uploads are what a command holds beside its own memory, and bound each other.
         var memoryBytes = use.Heap.CommandBytesBeside(use.Bytes - (operation is UploadChunk ? state.Uploads.MemoryBytes : 0));

@@ -22,7 +22,10 @@ internal abstract class OldVersionReader : IDisposable
     /// <summary>The memory that only this reader keeps alive, as far as it has been measured. For any thread.</summary>
     public abstract long RetainedBytes { get; }
 
-    /// <summary>Updates <see cref="RetainedBytes"/>. Called on the replica's thread between entries.</summary>
+    /// <summary>The <see cref="RetainedBytes"/> at which a view is abandoned before the current entry has ended.</summary>
+    public long RetainedBytesMax { get; set; } = long.MaxValue;
+
+    /// <summary>Updates <see cref="RetainedBytes"/>. Called by the writer between commands.</summary>
     /// <param name="state">The current state, which may have replaced the one that is read.</param>
     public abstract void Measure(KeyValueState state);
 

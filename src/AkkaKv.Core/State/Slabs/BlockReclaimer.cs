@@ -29,6 +29,9 @@ internal sealed class BlockReclaimer(ReuseRules rules)
 
     public ReuseRules Rules => rules;
 
+    /// <summary>The bytes of the records that have been freed since the owner has last reset this.</summary>
+    public long FreedBytes { get; set; }
+
     /// <summary>True if a hold may be open.</summary>
     public bool HasHolds => _hasHolds;
 
@@ -71,9 +74,14 @@ internal sealed class BlockReclaimer(ReuseRules rules)
         if (_retired.Capacity > RetainedCapacity) _retired.Capacity = RetainedCapacity;
     }
 
-    private static void Free(List<RetiredBlock> blocks)
+    private void Free(List<RetiredBlock> blocks)
     {
-        foreach (var (heap, address, _) in blocks) heap.Free(address);
+        foreach (var (heap, address, _) in blocks)
+        {
+            heap.Free(address);
+            FreedBytes += address.IsObject ? 0 : SizeClass.BytesOf(address.Class);
+        }
+
         blocks.Clear();
     }
 

@@ -12,9 +12,13 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class PointInTimeView : OldVersionReader
 {
+    /// <summary>The bytes that the writer hands over between two looks at their sum.</summary>
+    private const int UncheckedBytesMax = 256 * 1024;
+
     private readonly List<(int Database, TableView View)> _tables = [];
     private readonly List<Item> _batch = [];
     private int _current;
+    private long _uncheckedBytes;
     private long _stateSessionBytes = long.MaxValue;
 
     public required ClusterId Cluster { get; init; }
@@ -96,6 +100,13 @@ internal sealed class PointInTimeView : OldVersionReader
         Volatile.Write(ref _stateSessionBytes, state.SessionBytes);
     }
 
+    /// <summary>Abandons the view if it keeps more than <see cref="OldVersionReader.RetainedBytesMax"/>. For the writer.</summary>
+    public void AbandonIfExceeded()
+    {
+        _uncheckedBytes = 0;
+        if (RetainedBytes > RetainedBytesMax) Abandon("more data was changed at once than the heap has room to keep for it");
+    }
+
     /// <summary>Lets go of the uploads and results once they have been read, because the state soon drops them.</summary>
     public void ReleaseSessions() => (StagedBytes, Uploads, Sessions, SessionBytes) = ([], [], [], 0);
 
@@ -105,7 +116,7 @@ internal sealed class PointInTimeView : OldVersionReader
     /// <summary>Adds a database to the view. Must be called before reading starts.</summary>
     internal void Add(int database, KeyTable table, ItemAccess access)
     {
-        _tables.Add((database, table.OpenView(access)));
+        _tables.Add((database, table.OpenView(access, OnPreserved)));
         Count += table.Count;
     }
 
@@ -113,5 +124,11 @@ internal sealed class PointInTimeView : OldVersionReader
     private protected override void Release()
     {
         foreach (var (_, view) in _tables) view.Dispose();
+    }
+
+    /// <summary>One short command can delete any number of records, each of which is copied for the view.</summary>
+    private void OnPreserved(long bytes)
+    {
+        if ((_uncheckedBytes += bytes) > UncheckedBytesMax) AbandonIfExceeded();
     }
 }
