@@ -24,7 +24,7 @@ internal abstract class SparseType(ItemType code, string name, int version, stri
     public Reservation? IndexOf(Tree elements) => Reservation.Of(elements, SizeOf(new SparseValue(elements).Header) ?? 0);
 
     /// <summary>Returns about the memory that a value with this header counts as.</summary>
-    public long MemoryOf(ReadOnlySpan<byte> header) => SizeOf(header) ?? 0;
+    public long MemoryOf(ReadOnlySpan<byte> header) => Reservation.BytesOf(SizeOf(header) ?? 0);
 
     public sealed override bool TryRestoreIndex(Tree elements, Tree auxiliary, bool buildsIndex, out ICollectionIndex? index)
     {

@@ -21,7 +21,9 @@ internal sealed class Reservation : ICollectionIndex
     public static Reservation? Of(Tree elements, long fullBytes)
     {
         if (fullBytes <= Page.OnlyPageBytesMax) return null;
-        var bytes = Math.Max(fullBytes, elements.Bytes);
-        return new(bytes + (bytes / OverheadDivisor) - HeapSize.OfTree(elements.Bytes));
+        return new(BytesOf(Math.Max(fullBytes, elements.Bytes)) - HeapSize.OfTree(elements.Bytes));
     }
+
+    /// <summary>Returns the memory of regions of this total length.</summary>
+    public static long BytesOf(long fullBytes) => fullBytes + (fullBytes / OverheadDivisor);
 }
