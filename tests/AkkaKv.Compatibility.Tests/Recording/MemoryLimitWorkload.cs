@@ -9,7 +9,7 @@ internal static class MemoryLimitWorkload
     /// <summary>The server's heap: 256 MiB, which gives the data a limit of 160 MiB.</summary>
     public const string HeapLimit = "0x10000000";
 
-    private const int Keys = 40;
+    private const int Keys = 400;
 
     public static void Run(RawClient client)
     {
@@ -25,8 +25,16 @@ internal static class MemoryLimitWorkload
 
     private static void ExceedTheMemoryOfACommand(RawClient client)
     {
-        Expect(client, "ERR the command needs more memory", ["SETRANGE", "limit:long", "100000000", "x"]);
+        Expect(client, "ERR the command needs more memory", CreateStrings(100));
+        client.Require("BF.RESERVE", "limit:filter", "0.01", "60000000");
+        Expect(client, "OOM the command needs more memory", CreateStrings(40));
+        Expect(client, "OOM the command would grow", ["MULTI"], Copy("limit:first"), Copy("limit:second"), ["EXEC"]);
+        client.Require("DEL", "limit:filter");
         Expect(client, "OOM the command would grow", ["BF.RESERVE", "limit:huge", "0.01", "1000000000"]);
+
+        static string[] Copy(string target) => ["COPY", "limit:filter", target];
+        static string[] CreateStrings(int megabytes) =>
+            ["EVAL", $"for i = 1, {megabytes} do redis.call('SETRANGE', 'limit:long:' .. i, 1000000, 'x') end", "0"];
     }
 
     private static void Fill(RawClient client)
@@ -41,18 +49,16 @@ internal static class MemoryLimitWorkload
     /// <summary>Only one command can pass the limit, so it is the one that nearly reaches the hard limit.</summary>
     private static void ReachTheHardLimit(RawClient client)
     {
-        const long HardBytes = 176 << 20, Margin = 3_000;
         var (low, high) = (100_000_000L, 200_000_000L);
         while (low + 1 < high)
         {
             var capacity = (low + high) / 2;
-            var fits = !client.Request("BF.RESERVE", "limit:filter", "0.01", $"{capacity}").IsError
-                && client.Info("memory", "used_memory") < HardBytes - Margin;
+            var fits = !client.Request("BF.RESERVE", "limit:filter", "0.01", $"{capacity}").IsError;
             (low, high) = fits ? (capacity, high) : (low, capacity);
             client.Require("DEL", "limit:filter");
         }
 
-        client.Require("BF.RESERVE", "limit:filter", "0.01", $"{low}");
+        client.Require("BF.RESERVE", "limit:filter", "0.01", $"{low - 2000}");
         Expect(client, "OOM the command would grow",
         [
             .. Enumerable.Range(0, Keys).Select(static i => new[] { "HGETEX", $"limit:{i}", "EX", "100000", "FIELDS", "1", "a" }),
@@ -66,8 +72,9 @@ internal static class MemoryLimitWorkload
     {
         client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 4_000_000}");
         client.Require("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
-        const string create = "redis.call('SETRANGE', KEYS[1], 1500000, 'x') return redis.call('EXPIRE', KEYS[1], 30)";
-        client.RequireAll([.. Enumerable.Range(0, 20).Select(static i => new[] { "EVAL", create, "1", $"limit:page:{i}" })]);
+        const string Create = "for _, key in ipairs(KEYS) do redis.call('SETRANGE', key, 1000000, 'x') redis.call('EXPIRE', key, 30) end";
+        string[] keys = [.. Enumerable.Range(0, 20).Select(static i => $"limit:page:{i}")];
+        client.RequireAll([["EVAL", Create, $"{keys.Length}", .. keys], ["SET", "limit:waiting", "1"]]);
         client.Require("CONFIG", "SET", "maxmemory", "0");
     }
 
