@@ -196,15 +196,16 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         Assert.InRange(client.Info("stats", "evicted_keys") - before, 0, 1);
     }
 
-    /// <summary>While the clients are connected, others publish to them and change what they track.</summary>
+    /// <summary>While the clients are connected, another publishes to them for a while.</summary>
     private static Task HoldAsync(FullStore store, string line) => store.StepAsync($"clients keep {line}", async () =>
     {
         await store.PadAsync();
         var readsReplies = !line.Contains(" GET ", StringComparison.Ordinal) && line != "SUBSCRIBE channel";
         var messages = new Traffic(CommandRun.Expand($"{LongRun.Count(10, 2000)}× PUBLISH channel «60000:m»"));
         var commands = line.Split(" ; ").SelectMany(static part => CommandRun.Expand(part));
-        await new Traffic(commands).SendFromManyAsync(
-            [store.First], LongRun.Count(1, 5) * CommandRun.CrowdTime, _ => readsReplies, () => messages.SendAsync(store.First));
+        var time = LongRun.Count(1, 5) * CommandRun.CrowdTime;
+        await new Traffic(commands).SendFromManyAsync([store.First], time, _ => readsReplies, meanwhile: () =>
+            messages.SendFromManyAsync([store.First], 2 * time, reads: static _ => true, clients: 1));
         await store.First.ExpectAsync("SCRIPT FLUSH", "+OK");
     });
 
