@@ -328,10 +328,12 @@ public class ClientConnectionTests
 
         // Some clients have pending replies, and the others wait for memory until they get an error.
         var (memory, holdersMax) = (fixture.Context.ClientMemory, Megabytes / (8 * values));
+        var holders = 0;
         Assert.True(SpinWait.SpinUntil(
-            () => memory.Reservations.Count + fixture.Context.Clients.All.Count(static client => client.PendingOutputBytes > 0) == 40,
+            () => (holders = fixture.Context.Clients.All.Count(static client => client.PendingOutputBytes > 0)) > 0
+                && holders + memory.Reservations.Count == 40,
             RawClient.Timeout));
-        Assert.InRange(memory.Reservations.Count, 40 - holdersMax, 39);
+        Assert.InRange(holders, 1, holdersMax);
         Assert.InRange(memory.Bytes, 0, memory.Limit);
         Assert.True(SpinWait.SpinUntil(
             () =>
