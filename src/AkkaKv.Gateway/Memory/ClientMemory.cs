@@ -17,7 +17,7 @@ internal sealed class ClientMemory
     /// <summary>A request or reply of up to this size never waits and is never refused, so that short commands always work.</summary>
     public const int ShortBytesMax = 4 * 1024;
 
-    /// <summary>Up to this size, work need not wait behind longer work, see <see cref="IsSmallAndFits"/>.</summary>
+    /// <summary>Up to this size, work need not wait behind longer work, see <see cref="HasRoomForSmallWork"/>.</summary>
     public const int SmallWorkBytesMax = 256 * 1024;
 
     /// <summary>The buffers of a client that does small work stay within this size.</summary>
@@ -71,8 +71,9 @@ internal sealed class ClientMemory
         + "max-command-memory); it was not executed";
 
     /// <summary>Small work has a sixteenth of the limit to itself, so that it does not wait behind long transfers.</summary>
-    public bool IsSmallAndFits(long bytes) =>
-        bytes <= SmallWorkBytesMax && (!IsShort || BufferBytes - Volatile.Read(ref _largeBufferBytes) <= Limit / 16);
+    public bool HasRoomForSmallWork => !IsShort || BufferBytes - Volatile.Read(ref _largeBufferBytes) <= Limit / 16;
+
+    public bool IsSmallAndFits(long bytes) => bytes <= SmallWorkBytesMax && HasRoomForSmallWork;
 
     /// <summary>Records that the buffers of one owner have changed their size.</summary>
     public void ChangeBuffers(long before, long after)

@@ -80,8 +80,8 @@ internal sealed class MemoryCharge(ClientMemory memory)
     }
 
     /// <summary>
-    /// Charges output that grows and cannot wait, until the next <see cref="Set"/>. It may take half of what cannot be reserved, and
-    /// gets false beyond that.
+    /// Charges output that grows and cannot wait, until the next <see cref="Set"/>. Returns false if all clients together would
+    /// then hold more than fifteen sixteenths of their limit.
     /// </summary>
     /// <param name="bytes">The total of the output.</param>
     public bool TryHold(long bytes)

@@ -2,9 +2,9 @@ namespace AkkaKv.Gateway.Memory;
 
 /// <summary>
 /// Grants reservations of the <see cref="ClientMemory"/> to the first client that fits, so that a long transfer holds up no shorter one.
-/// Any number of clients may reserve while buffers take less than stays free. Beyond that only one client at a time may, until its command
-/// ends. Requests and transactions grow in steps, so they would otherwise fill the memory together, and none could be completed.
-/// Thread-safe.
+/// Any number of clients may reserve while buffers take less than stays free. Beyond that only the one client that has priority may, until
+/// its command ends. Requests and transactions grow in steps, so they would otherwise fill the memory together, and none could be
+/// completed. Thread-safe.
 /// </summary>
 internal sealed class ReservationQueue(ClientMemory memory)
 {
@@ -16,30 +16,33 @@ internal sealed class ReservationQueue(ClientMemory memory)
     private long _waitingBytes;
 
     /// <summary>The client that may reserve all that is free; null if there is none.</summary>
-    private MemoryReservation? _preferred;
+    private MemoryReservation? _priority;
+
+    private enum Verdict : byte
+    {
+        Wait,
+        Grant,
+        GrantWithPriority,
+        Refuse,
+    }
 
     public bool HasWaiting => _hasWaiting;
 
     /// <summary>The number of clients that wait.</summary>
     public int Count => _waiting.Count;
 
-    /// <summary>The memory that is free, or that running commands and reading clients will free.</summary>
-    private long ObtainableBytes => Math.Max(0, memory.ReservableBytes - memory.KeptBytes - Volatile.Read(ref _waitingBytes));
+    /// <summary>A stalled client cannot keep the priority from the others.</summary>
+    private bool IsPriorityFree => _priority is null || _priority.Client.IsStalled(memory.Evictor.Now);
 
-    /// <summary>The bytes that can be reserved while as much stays free as the buffers of all but the preferred client take.</summary>
-    private long SharedBytes => (memory.FreeBytes - memory.BufferBytes + (_preferred?.Charge.BufferBytes ?? 0)) / 2;
-
-    /// <summary>A stalled client cannot keep its preference from the others.</summary>
-    private bool IsPreferenceFree => _preferred is null || _preferred.Client.IsStalled(memory.Evictor.Now);
-
-    /// <summary>Grants a reservation if it fits now. The preference goes to the clients that wait.</summary>
+    /// <summary>Grants a reservation if it fits now. The priority goes to the clients that wait.</summary>
     public bool TryGrant(MemoryReservation reservation)
     {
         lock (_lock)
         {
-            if (!Fits(reservation, mayBecomePreferred: !_hasWaiting && IsPreferenceFree))
+            var verdict = Judge(reservation, Measure(), mayTakePriority: !_hasWaiting && IsPriorityFree);
+            if (verdict == Verdict.Wait)
                 return false;
-            Grant(reservation);
+            Grant(reservation, verdict);
             return true;
         }
     }
@@ -53,10 +56,10 @@ internal sealed class ReservationQueue(ClientMemory memory)
             isFirst = !_hasWaiting;
             if (!reservation.Charge.IsWaiting)
                 Enqueue(reservation);
-            var next = FindNext();
-            if (next == reservation && Fits(reservation, IsPreferenceFree))
+            var (next, verdict) = FindNext();
+            if (next == reservation && verdict != Verdict.Refuse)
             {
-                Grant(reservation);
+                Grant(reservation, verdict);
                 return ReserveOutcome.Granted;
             }
 
@@ -85,14 +88,14 @@ internal sealed class ReservationQueue(ClientMemory memory)
         }
     }
 
-    /// <summary>Takes a client out of the queue, and ends its preference.</summary>
+    /// <summary>Takes a client out of the queue, and ends its priority.</summary>
     public void Leave(MemoryReservation reservation)
     {
         lock (_lock)
         {
             Dequeue(reservation);
-            if (_preferred == reservation)
-                _preferred = null;
+            if (_priority == reservation)
+                _priority = null;
             WakeNext();
         }
     }
@@ -106,7 +109,7 @@ internal sealed class ReservationQueue(ClientMemory memory)
         if (!_hasWaiting)
             return;
         lock (_lock)
-            FindNext()?.Client.Wake();
+            FindNext().Reservation?.Client.Wake();
     }
 
     /// <summary>Makes room for the clients that wait, at the expense of those that have stalled.</summary>
@@ -118,10 +121,10 @@ internal sealed class ReservationQueue(ClientMemory memory)
             if (!_hasWaiting)
                 return;
 
-            // Only one client can be preferred. The others need half of the memory to stay free.
-            var isOnlyOne = _waiting.Count == 1 && (IsPreferenceFree || _preferred == _waiting.First!.Value);
+            // A single client can take the priority. Several can reserve only while half of the memory stays free.
+            var canTakePriority = _waiting.Count == 1 && (IsPriorityFree || _priority == _waiting.First!.Value);
             neededBytes = _waiting.Sum(static waiting => waiting.MissingBytes)
-                + (isOnlyOne ? 0 : (memory.ReservableBytes - memory.KeptBytes) / 2);
+                + (canTakePriority ? 0 : (memory.ReservableBytes - memory.KeptBytes) / 2);
         }
 
         memory.Evictor.EvictStalledFor(neededBytes);
@@ -131,33 +134,44 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// <summary>
     /// Returns the first client that fits. If none does, and the clients wait only for each other's buffers, it returns one to refuse.
     /// </summary>
-    private MemoryReservation? FindNext()
+    private (MemoryReservation? Reservation, Verdict Verdict) FindNext()
     {
-        var (isPreferenceFree, mayFitLater) = (IsPreferenceFree, false);
+        var (free, isPriorityFree, mayFitLater) = (Measure(), IsPriorityFree, false);
         foreach (var reservation in _waiting)
         {
-            if (Fits(reservation, isPreferenceFree))
-                return reservation;
-            mayFitLater |= IsObtainable(reservation);
+            var verdict = Judge(reservation, free, isPriorityFree);
+            if (verdict != Verdict.Wait)
+                return (reservation, verdict);
+            mayFitLater |= reservation.MissingBytes <= free.ObtainableBytes;
         }
 
-        if (_preferred is { Charge.IsWaiting: true })
-            return IsObtainable(_preferred) ? null : _preferred;
-        return mayFitLater ? null : _waiting.First?.Value;
+        if (_priority is { Charge.IsWaiting: true })
+            return _priority.MissingBytes <= free.ObtainableBytes ? (null, Verdict.Wait) : (_priority, Verdict.Refuse);
+        return mayFitLater ? (null, Verdict.Wait) : (_waiting.First?.Value, Verdict.Refuse);
     }
 
-    private bool IsObtainable(MemoryReservation reservation) => reservation.MissingBytes <= ObtainableBytes;
-
-    private bool Fits(MemoryReservation reservation, bool mayBecomePreferred) => FitsWithoutPreference(reservation)
-        || ((mayBecomePreferred || _preferred == reservation) && reservation.MissingBytes <= memory.FreeBytes);
-
-    private bool FitsWithoutPreference(MemoryReservation reservation) =>
-        reservation.MissingBytes <= Math.Max(0, SharedBytes) || memory.IsSmallAndFits(reservation.Bytes);
-
-    private void Grant(MemoryReservation reservation)
+    private FreeMemory Measure()
     {
-        if (!FitsWithoutPreference(reservation))
-            _preferred = reservation;
+        var bytes = memory.FreeBytes;
+        return new FreeMemory(
+            bytes,
+            SharedBytes: Math.Max(0, (bytes - memory.BufferBytes + (_priority?.Charge.BufferBytes ?? 0)) / 2),
+            ObtainableBytes: Math.Max(0, memory.ReservableBytes - memory.KeptBytes - Volatile.Read(ref _waitingBytes)),
+            memory.HasRoomForSmallWork);
+    }
+
+    private Verdict Judge(MemoryReservation reservation, in FreeMemory free, bool mayTakePriority)
+    {
+        if (reservation.MissingBytes <= free.SharedBytes || (reservation.Bytes <= ClientMemory.SmallWorkBytesMax && free.FitsSmallWork))
+            return Verdict.Grant;
+        var hasPriority = mayTakePriority || _priority == reservation;
+        return hasPriority && reservation.MissingBytes <= free.Bytes ? Verdict.GrantWithPriority : Verdict.Wait;
+    }
+
+    private void Grant(MemoryReservation reservation, Verdict verdict)
+    {
+        if (verdict == Verdict.GrantWithPriority)
+            _priority = reservation;
         Dequeue(reservation);
         reservation.Charge.Reserve(reservation.Bytes);
         WakeNext();
@@ -178,4 +192,10 @@ internal sealed class ReservationQueue(ClientMemory memory)
         (reservation.Charge.IsWaiting, _hasWaiting) = (false, _waiting.Count > 0);
         AddWaitingBytes(-reservation.Charge.BufferBytes);
     }
+
+    /// <summary>The free memory at one instant. Other threads change the account at any time, so each decision reads it once.</summary>
+    /// <param name="Bytes">What the client with priority may reserve.</param>
+    /// <param name="SharedBytes">What any client may reserve: as much stays free as the buffers of those without priority take.</param>
+    /// <param name="ObtainableBytes">What is free, or will be freed by running commands and reading clients.</param>
+    private readonly record struct FreeMemory(long Bytes, long SharedBytes, long ObtainableBytes, bool FitsSmallWork);
 }

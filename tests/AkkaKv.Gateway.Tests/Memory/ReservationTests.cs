@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
@@ -246,6 +247,23 @@ public sealed class ReservationTests : IDisposable
 
         Assert.Equal(0, Fixture.Context.Statistics.EvictedClients);
         Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    [Fact]
+    public async Task Thousand_requests_wait_at_once_and_none_is_refused()
+    {
+        const int ValueBytes = 300_000, FirstBytes = 10_000;
+        var patience = TimeSpan.FromHours(1);
+        Open(settings => settings with { ClientBytesMax = 48 * MiB, StallTime = patience, MemoryWait = patience });
+        var clients = Enumerable.Range(0, 1000).Select(_ => Fixture.Connect()).ToList();
+        clients.ForEach(static client => client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{Value[..FirstBytes]}"));
+        Assert.True(SpinWait.SpinUntil(() => Memory.Reservations.Count > 800, RawClient.Timeout));
+
+        var rest = Encoding.ASCII.GetBytes($"{Value[FirstBytes..ValueBytes]}\r\n");
+        await Task.WhenAll(clients.Select(client => client.Socket.SendAsync(rest.AsMemory()).AsTask()));
+
+        Assert.All(clients, static client => Assert.Equal("OK", client.Read().Text));
+        Assert.Equal(0, Fixture.Context.Statistics.EvictedClients);
     }
 
     [Fact]
