@@ -21,37 +21,34 @@ internal sealed class GcPauseLimiter
 
     private const int Oldest = 2;
 
-    private readonly long _survivorBytes;
+    private long _survivorBytes;
 
     /// <summary>The number of the last background collection at the time when this class started another.</summary>
-    private readonly long _startedAfter;
-
-    private GcPauseLimiter(long survivorBytes, long startedAfter) => (_survivorBytes, _startedAfter) = (survivorBytes, startedAfter);
-
-    /// <summary>Runs after each collection, because no instance is referenced and each finalizer allocates the next instance.</summary>
-    ~GcPauseLimiter()
-    {
-        var last = GC.GetGCMemoryInfo(GCKind.Ephemeral);
-        var bytes = last.Generation == 0 ? _survivorBytes + last.PromotedBytes : 0;
-        if (bytes > SurvivorBytesMax)
-        {
-            GC.Collect(1);
-            bytes = 0;
-        }
-
-        var full = GC.GetGCMemoryInfo(GCKind.Background);
-        var smallObjectBytes = full.GenerationInfo[Oldest].SizeAfterBytes - full.GenerationInfo[Oldest].FragmentationAfterBytes;
-        var limit = full.HeapSizeBytes - full.FragmentedBytes + GrowthBytesMax + (smallObjectBytes / 4);
-        var isDue = full.Index != _startedAfter && GC.GetTotalMemory(forceFullCollection: false) > limit;
-        if (isDue) GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);
-        _ = new GcPauseLimiter(bytes, isDue ? full.Index : _startedAfter);
-    }
+    private long _startedAfter = -1;
 
     /// <summary>Applies the tuning to the whole process, until it exits.</summary>
     public static void Start()
     {
         // Compact gen2 only under memory pressure, and not whenever it is fragmented.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        _ = new GcPauseLimiter(survivorBytes: 0, startedAfter: -1);
+        CollectionCallback.Register(new GcPauseLimiter().OnCollected);
+    }
+
+    private void OnCollected()
+    {
+        var last = GC.GetGCMemoryInfo(GCKind.Ephemeral);
+        _survivorBytes = last.Generation == 0 ? _survivorBytes + last.PromotedBytes : 0;
+        if (_survivorBytes > SurvivorBytesMax)
+        {
+            GC.Collect(1);
+            _survivorBytes = 0;
+        }
+
+        var full = GC.GetGCMemoryInfo(GCKind.Background);
+        var smallObjectBytes = full.GenerationInfo[Oldest].SizeAfterBytes - full.GenerationInfo[Oldest].FragmentationAfterBytes;
+        var limit = full.HeapSizeBytes - full.FragmentedBytes + GrowthBytesMax + (smallObjectBytes / 4);
+        if (full.Index == _startedAfter || GC.GetTotalMemory(forceFullCollection: false) <= limit) return;
+        GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);
+        _startedAfter = full.Index;
     }
 }

@@ -11,27 +11,22 @@ internal sealed class HeapCompactor
     private const int RoomDivisor = 10;
 
     /// <summary>The least memory that the heap has had since it was last compacted.</summary>
-    private readonly long _leastBytes;
-
-    private HeapCompactor(long leastBytes) => _leastBytes = leastBytes;
-
-    /// <summary>Runs after each collection, like the finalizer of <see cref="GcPauseLimiter"/>.</summary>
-    ~HeapCompactor()
-    {
-        var heap = GC.GetGCMemoryInfo();
-        var (limit, bytes) = (heap.TotalAvailableMemoryBytes, heap.TotalCommittedBytes);
-        var leastBytes = Math.Min(_leastBytes, bytes);
-
-        // If live objects leave less room, half of that may be used before the next pause.
-        if (limit - bytes < Math.Min(limit / RoomDivisor, (limit - leastBytes) / 2))
-        {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            leastBytes = GC.GetGCMemoryInfo().TotalCommittedBytes;
-        }
-
-        _ = new HeapCompactor(leastBytes);
-    }
+    private long _leastBytes;
 
     /// <summary>Watches the heap until the process exits.</summary>
-    public static void Start() => _ = new HeapCompactor(leastBytes: 0);
+    public static void Start() => CollectionCallback.Register(new HeapCompactor().OnCollected);
+
+    /// <summary>If live objects leave less than a tenth of the heap, half of what they leave may be used before the next pause.</summary>
+    /// <param name="leastBytes">The least memory that the heap has had since it was last compacted.</param>
+    public static bool IsDue(long bytes, long leastBytes, long limit) =>
+        limit - bytes < Math.Min(limit / RoomDivisor, (limit - leastBytes) / 2);
+
+    private void OnCollected()
+    {
+        var heap = GC.GetGCMemoryInfo();
+        _leastBytes = Math.Min(_leastBytes, heap.TotalCommittedBytes);
+        if (!IsDue(heap.TotalCommittedBytes, _leastBytes, heap.TotalAvailableMemoryBytes)) return;
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        _leastBytes = GC.GetGCMemoryInfo().TotalCommittedBytes;
+    }
 }
