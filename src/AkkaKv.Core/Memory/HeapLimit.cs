@@ -12,9 +12,9 @@ internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
     public long HardBytes => DataBytes + CommandBytes;
 
     /// <summary>
-    /// The size of the fullest store. The last command may pass the hard limit a little, and the log learns the size of indexes late.
+    /// The size that no store exceeds. The last command may pass the hard limit a little, and the log learns the size of indexes late.
     /// </summary>
-    public long FullestBytes => HardBytes + (CommandBytes / 2);
+    public long CeilingBytes => HardBytes + (CommandBytes / 2);
 
     /// <summary>
     /// The length up to which a string can be changed in any store. A server copies it first if a reader has it, and for that moment takes

@@ -55,8 +55,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     {
         var rest = chunk;
         var end = x.Budget.Work + x.Budget.AtomicWorkMax;
-        var (growthMax, before) = (x.Log.GrowthMax, Memory.Bytes);
-        while (!rest.IsEmpty && x.Budget.Work < end && x.Log.GrowthMax > 0)
+        var (allowance, before) = (x.Log.Allowance, Memory.Bytes);
+        while (!rest.IsEmpty && x.Budget.Work < end && x.Log.Allowance.GrowthBytes > 0)
         {
             var untaken = rest;
             var held = Pending.IsEmpty ? [] : Pending.ToArray();
@@ -70,7 +70,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
                 break;
             }
 
-            x.Log.GrowthMax = growthMax - Math.Max(0, Memory.Bytes - before);
+            x.Log.Allowance = allowance with { GrowthBytes = allowance.GrowthBytes - Math.Max(0, Memory.Bytes - before) };
         }
 
         Offset += chunk.Length - rest.Length;

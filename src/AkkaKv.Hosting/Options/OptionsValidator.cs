@@ -16,6 +16,9 @@ internal static class OptionsValidator
     // The bytes that a segment needs in addition to the largest value: the key, framing, and the reserve for a full disk.
     private const int SegmentOverhead = 4 * 1024 * 1024;
 
+    // The memory that a full heap leaves to a command, see HeapTable.BesideDataBytesMin.
+    private const int CommandMemoryMin = 16 * 1024 * 1024;
+
     // The log is written in whole disk blocks.
     private const int SegmentUnit = 4096;
 
@@ -58,7 +61,7 @@ internal static class OptionsValidator
         RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
         RequireDurationInRange(options.MaxCommandTime, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10), "max-command-time");
         if (options.MaxCommandMemory != 0)
-            RequireInRange(options.MaxCommandMemory, 16 << 20, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");
+            RequireInRange(options.MaxCommandMemory, CommandMemoryMin, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");
         RequireInRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
         RequireInRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
         RequireInRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");

@@ -106,7 +106,7 @@ public sealed class IndexMemoryTests
     }
 
     [Fact]
-    public void Fullest_store_keeps_and_rebuilds_its_indexes_and_answers_queries_in_the_log()
+    public void Store_at_its_ceiling_keeps_and_rebuilds_its_indexes_and_answers_queries_in_the_log()
     {
         var (store, _) = Texts(100, words: 300, Create.Replace(" i ", " j ", StringComparison.Ordinal));
         var heap = store.Fill(partBytes: 200_000);

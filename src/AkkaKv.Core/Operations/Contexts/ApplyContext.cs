@@ -69,17 +69,15 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public LargeCommandBudget? LargeBudget { get; set; }
 
     /// <summary>The memory that the heaps have for the current command, whether it is a large one or not (rule R23).</summary>
-    public long CommandMemoryMax
+    public MemoryAllowance Allowance
     {
         get;
-        set => (field, databases.Notifier.BytesMax) = (value, value / 2);
-    } = long.MaxValue;
-
-    /// <summary>The length of a string that the current command may change in place, which may take a copy of it.</summary>
-    public long EditedStringBytesMax { get; set; } = long.MaxValue;
-
-    /// <summary>The bytes by which the current command may grow the data before that passes the hard limit (rule R23).</summary>
-    public long GrowthMax { get; set; } = long.MaxValue;
+        set
+        {
+            field = value;
+            databases.Notifier.BytesMax = value.CommandBytes / 2;
+        }
+    } = MemoryAllowance.Unlimited;
 
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }
@@ -112,7 +110,6 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         Index = Index,
         Timestamp = Timestamp,
         Rules = Rules,
-        CommandMemoryMax = CommandMemoryMax,
-        GrowthMax = GrowthMax,
+        Allowance = Allowance,
     };
 }

@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Operations;
 /// </summary>
 /// <remarks>
 /// Two limits bound the memory. <c>max-command-memory</c>, or a constant for an ordinary command, bounds the results. The heap's limit,
-/// <see cref="ApplyContext.CommandMemoryMax"/>, bounds from level 7 all that a command holds on the way to them. A write outside an
+/// <see cref="MemoryAllowance.CommandBytes"/>, bounds from level 7 all that a command holds on the way to them. A write outside an
 /// atomic scope cannot be rolled back, so it asks for its memory before it changes anything. Any other command may stop midway.
 /// </remarks>
 /// <param name="log">The context of a request in the log; null for a read outside it.</param>
@@ -103,7 +103,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
 
     /// <summary>Returns the memory that the heap has left for a command beside its changes so far.</summary>
     public static long HeapLeftIn(ApplyContext log) => log.Rules.ChargesTemporaryMemory
-        ? Math.Min(log.CommandMemoryMax, UnlimitedBytes) - log.Databases.UndoLog.AllocatedBytes
+        ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) - log.Databases.UndoLog.AllocatedBytes
         : UnlimitedBytes;
 
     /// <summary>Begins a command in the log.</summary>

@@ -39,7 +39,7 @@ internal static class KeyAccess
     /// <see cref="MemoryErrors.HardLimit"/>. A scope is checked as a whole when it ends (rule R23).
     /// </summary>
     public static bool MayGrow(this scoped in Execution x, Item? old, long newBytes) =>
-        x.Log.Databases.UndoLog.IsRecording || newBytes - (old?.MemoryBytes ?? 0) <= Math.Max(0, x.Log.GrowthMax);
+        x.Log.Databases.UndoLog.IsRecording || newBytes - (old?.MemoryBytes ?? 0) <= Math.Max(0, x.Log.Allowance.GrowthBytes);
 
     /// <summary>Removes the key of an item, unless that is null.</summary>
     /// <param name="name">The keyspace event, if it is not <c>del</c>.</param>

@@ -51,7 +51,7 @@ internal static class StringAccess
     /// </summary>
     public static bool MayEdit(this scoped ref Execution x, scoped in WriteTarget target, int length)
     {
-        if (length <= (MustAllocate(x, target.Item, length) ? x.Budget.MemoryLeft : x.Log.EditedStringBytesMax)) return true;
+        if (length <= (MustAllocate(x, target.Item, length) ? x.Budget.MemoryLeft : x.Log.Allowance.EditedStringBytes)) return true;
         x.Budget.RefuseForMemory();
         return false;
     }

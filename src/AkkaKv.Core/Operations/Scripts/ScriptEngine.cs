@@ -94,7 +94,7 @@ internal sealed class ScriptEngine
     /// Returns the memory that the heap has for the values of a script. They share it with the script's arguments and with its upload.
     /// </summary>
     public static long HeapForValues(in Execution x) => x.IsInLog && x.Rules.ChargesTemporaryMemory
-        ? x.Log.CommandMemoryMax - (x.Budget.Large?.InputBytes ?? 0) - x.InputBytes - ((long)ArgumentBytes * x.Count)
+        ? x.Log.Allowance.CommandBytes - (x.Budget.Large?.InputBytes ?? 0) - x.InputBytes - ((long)ArgumentBytes * x.Count)
         : long.MaxValue;
 
     public const string WriteScriptInReadOnlyCommand = "ERR Can not execute a script with write flag using *_ro command.";

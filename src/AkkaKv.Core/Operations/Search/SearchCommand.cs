@@ -40,7 +40,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
             && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Ledger.TryPay(budget, x.Budget.IsLarge, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
-        var bytesMax = entry.BytesMaxBeside(others, x.Log.CommandMemoryMax);
+        var bytesMax = entry.BytesMaxBeside(others, x.Log.Allowance.CommandBytes);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Rules.CountsWholeIndexes);
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
     }

@@ -62,7 +62,7 @@ internal sealed class StageAppend() : StageOperation(
         }
 
         staging.Renew(id, x.Now);
-        if (x.Log.GrowthMax == 0)
+        if (x.Log.Allowance.GrowthBytes == 0)
         {
             x.Reply.Error(MemoryErrors.HardLimit);
             return;

@@ -54,9 +54,9 @@ internal sealed class UploadChunk() : Operation(
     {
         var (uploads, session) = (x.Log.Sessions.Uploads, x.Log.Session!);
         var (id, length, offset) = (x.Integer(1), (int)x.Integer(2), (int)x.Integer(4));
-        if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.CommandMemoryMax), x.Now))
+        if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.Allowance.CommandBytes), x.Now))
         {
-            x.Reply.Error(length > x.Log.CommandMemoryMax ? MemoryErrors.Command : MemoryError);
+            x.Reply.Error(length > x.Log.Allowance.CommandBytes ? MemoryErrors.Command : MemoryError);
             return;
         }
 

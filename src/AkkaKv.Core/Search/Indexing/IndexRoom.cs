@@ -33,8 +33,8 @@ internal readonly record struct IndexRoom(long New, long All)
         // Indexing works in slices, so the last quarter of a command's memory is left to the slice that exceeds the room.
         return new IndexRoom(max - others, own.TotalBytes - (own.CommandBytes / 4) - others)
         {
-            Rebuilt = own.FullestBytes - others,
-            Ceiling = smallest.FullestBytes,
+            Rebuilt = own.CeilingBytes - others,
+            Ceiling = smallest.CeilingBytes,
         };
     }
 }

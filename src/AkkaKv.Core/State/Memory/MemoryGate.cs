@@ -39,7 +39,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var isApplied = TryApply(command, new MemoryUse(state, limits.Value), large, mayWait, ref x);
 
         // A replica that has just loaded a snapshot does not have the figures of the previous command.
-        context.CommandMemoryMax = context.EditedStringBytesMax = context.GrowthMax = long.MaxValue;
+        context.Allowance = MemoryAllowance.Unlimited;
         context.IsFull = false;
         return isApplied;
     }
@@ -52,31 +52,19 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         if (waits && WaitsForEviction(command)) return false;
         HasUsedRoom = HasUsedRoom || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
 
-        var deletedBytes = Math.Max(context.Databases.Reclaimer.FreedBytes, _previousBytes - use.Bytes);
-        if (deletedBytes > use.Heap.CommandBytes / 2) state.ReleaseDeletedData();
-        _previousBytes = use.Bytes;
-
-        // The buffers of uploads are what a command holds beside its own memory, and bound each other.
-        var memoryBytes = use.Heap.CommandBytesBeside(use.Bytes - (operation is UploadChunk ? state.Uploads.MemoryBytes : 0));
-
-        // A removal may also use what its input leaves of the other half of the share.
-        if (large is not null && MemoryDemand.OnlyRemoves(operation)) memoryBytes += Math.Max(0, memoryBytes - x.InputBytes);
-        var isStaging = operation.Is(CommandFlags.Staging);
-        (context.CommandMemoryMax, context.EditedStringBytesMax) = (memoryBytes, Math.Max(memoryBytes, use.Heap.CopiedStringBytes));
-        context.GrowthMax = Math.Max(0, (isStaging ? use.Heap.FullestBytes : use.Heap.HardBytes) - use.Bytes);
+        ReleaseDeletedData(use);
+        long? largeInputBytes = large is null ? null : x.InputBytes;
+        context.Allowance = MemoryAllowance.For(operation, use.Heap, use.Bytes, state.Uploads.MemoryBytes, largeInputBytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
-        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, memoryBytes) };
+        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.Allowance.CommandBytes) };
 
-        // Staging and the steps of a slot move cannot be rolled back. They keep to GrowthMax, or to the size of what is staged.
-        var isClientWrite = operation.Is(CommandFlags.Write) && !isStaging;
-
-        // The memory of an ordinary command bounds its growth. In a scope it does not, because copies and filters count as more.
-        var hasScope = large is not null || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
+        // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance, or to the size of what is staged.
+        var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
         if (isClientWrite && context.IsFull && MemoryDemand.CreatesData(command))
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
         }
-        else if (!isClientWrite || !(hasScope || use.IsAtHardLimit) || MemoryDemand.OnlyRemoves(operation))
+        else if (!isClientWrite || !MayPassHardLimit(operation, isLarge: large is not null, use))
         {
             Apply(operation, large, ref x);
         }
@@ -87,6 +75,24 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Below the hard limit, the memory of an ordinary command bounds its growth. That of a command with an undo log does not, because
+    /// copies and filters count as more than they allocate.
+    /// </summary>
+    private static bool MayPassHardLimit(Operation operation, bool isLarge, in MemoryUse use)
+    {
+        var hasUndoLog = isLarge || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
+        return (hasUndoLog || use.IsAtHardLimit) && !MemoryDemand.OnlyRemoves(operation);
+    }
+
+    /// <summary>The work is in proportion to the deletions, because each hole in a slab takes one record.</summary>
+    private void ReleaseDeletedData(in MemoryUse use)
+    {
+        var deletedBytes = Math.Max(context.Databases.Reclaimer.FreedBytes, _previousBytes - use.Bytes);
+        if (deletedBytes > use.Heap.CommandBytes / 2) state.ReleaseDeletedData();
+        _previousBytes = use.Bytes;
     }
 
     private static bool WaitsForEviction(in OperationFrame command) => command.Operation is UploadChunk
@@ -111,7 +117,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
         if (large is null && x.Budget.IsExceeded) x.Budget.RefuseAsTooLarge();
-        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() - before > context.GrowthMax;
+        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() - before > context.Allowance.GrowthBytes;
         context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
         if (hasGrown) x.Reply.Truncate(replyStart);
         x.Budget.BeginCommand(operation);

@@ -109,7 +109,7 @@ public sealed class LittleMemoryTests
 
         Assert.Equal("-" + MemoryErrors.HardLimit, _log.Do("BF.RESERVE", "filter", "0.01", "1000000"));
         Assert.Equal(0, _log.State.Count);
-        _log.State.Context.GrowthMax = long.MaxValue;
+        _log.State.Context.Allowance = _log.State.Context.Allowance with { GrowthBytes = long.MaxValue };
         Assert.Equal("OK", _log.Do("BF.RESERVE", "filter", "0.01", "1000000"));
         Assert.Equal("[OK]", _log.Run(TransactionOf([["BF.RESERVE", "other", "0.01", "1000000"]])));
     }
