@@ -14,13 +14,24 @@ internal sealed class RecordBuffer
 
     public bool IsEmpty => _length == 0;
 
+    /// <summary>True if the incomplete record is a command, or its kind has not arrived.</summary>
+    public bool MayBeCommand
+    {
+        get
+        {
+            Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 1];
+            return !IsEmpty && (CopyTo(head, default) < head.Length || head[^1] == (byte)RecordKind.Command);
+        }
+    }
+
     /// <summary>The memory of the parts. May be read from any thread.</summary>
     public long MemoryBytes { get; private set; }
 
     /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
+    /// <param name="commandBytes">The memory of a command, which is half of its share of the heap.</param>
     /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
     /// <returns>The reason why the record is invalid; otherwise null.</returns>
-    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, out ReadOnlySpan<byte> record)
+    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, long commandBytes, out ReadOnlySpan<byte> record)
     {
         record = default;
         Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
@@ -30,6 +41,10 @@ internal sealed class RecordBuffer
         if (length == 0 || length > RecordFormat.RecordBytesMaxAt(rules)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
         if (missing > chunk.Length) return Hold(ref chunk);
+
+        // The joined record takes one half of the share, and building a collection or running a command the other. A string needs no more.
+        if (length > Limits.EntryBytesTarget && length / (IsString() ? 2 : 1) > commandBytes)
+            return $"a value of {length} bytes needs more memory than the servers have left beside their data; give them a larger heap";
 
         record = (IsEmpty ? chunk[..missing] : Join(chunk[..missing]))[prefix.Length..];
         chunk = chunk[missing..];
@@ -54,6 +69,13 @@ internal sealed class RecordBuffer
     }
 
     public byte[][] ToArray() => [.. _parts];
+
+    private bool IsString()
+    {
+        Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 3];
+        return CopyTo(head, default) == head.Length
+            && head is [.., (byte)RecordKind.Item, <= Databases.ScriptDatabase, (byte)ItemType.String];
+    }
 
     private string? Hold(scoped ref ReadOnlySpan<byte> chunk)
     {

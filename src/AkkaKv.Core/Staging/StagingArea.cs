@@ -59,8 +59,10 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         while (!rest.IsEmpty && x.Budget.Work < end && x.Log.Allowance.GrowthBytes > 0)
         {
             var untaken = rest;
-            var held = Pending.IsEmpty ? [] : Pending.ToArray();
-            if (Pending.Take(ref rest, x.Rules, out var record) is { } problem) return problem;
+
+            // Only a command can be refused, and then needs its parts again.
+            var held = Pending.MayBeCommand ? Pending.ToArray() : [];
+            if (Pending.Take(ref rest, x.Rules, allowance.CommandBytes, out var record) is { } problem) return problem;
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
             if (x.Budget.IsRefused)
             {

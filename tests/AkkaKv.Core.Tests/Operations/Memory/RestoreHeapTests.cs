@@ -1,0 +1,47 @@
+using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.State;
+
+namespace AkkaKv.Core.Tests.Operations.Memory;
+
+/// <summary>Compares the memory of a restore with the real heap. A slot move fills its staging area in the same way.</summary>
+[Collection(nameof(MemoryTests))]
+public sealed class RestoreHeapTests
+{
+    private const int ValueBytes = 12_000_000, ChunkBytes = 240 * 1024;
+
+    private readonly TestLog _target = TestLog.AtLevel(FeatureLevel.Current);
+
+    [Theory]
+    [InlineData("SET key", 1)]
+    [InlineData("RPUSH key", 2)]
+    [InlineData("HSET key field", 2)]
+    [InlineData("SADD key", 2)]
+    [InlineData("ZADD key 1", 2)]
+    [InlineData("XADD key 1-1 field", 2)]
+    public void Long_value_is_restored_only_if_its_copies_fit_into_the_share_of_a_command(string command, int copies)
+    {
+        var restore = RestoreOf(command);
+        LimitShare(copies * ValueBytes * 9 / 10);
+        Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", restore.RunOn(_target), StringComparison.Ordinal);
+
+        LimitShare(copies * ValueBytes * 11 / 10);
+        var last = (restore.Records.Length - 1) / ChunkBytes * ChunkBytes;
+        var chunks = Enumerable.Range(0, (last / ChunkBytes) + 1).Select(chunk => restore.Append(chunk * ChunkBytes, ChunkBytes)).ToList();
+        var probe = new HeapProbe();
+        _target.Do(restore.Begin);
+
+        var peak = probe.PeakOf(() => chunks.ForEach(chunk => _target.RunEvenIfLarge(writer => writer.Add(chunk))), ValueBytes);
+
+        Assert.Equal("1", _target.Do(restore.Commit));
+        Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
+    }
+
+    private void LimitShare(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { CommandBytes = bytes / 2 };
+
+    private static TestRestore RestoreOf(string command)
+    {
+        var source = TestLog.AtLevel(FeatureLevel.Current);
+        source.RunEvenIfLarge(writer => writer.Add([.. command.Split(' '), new string('v', ValueBytes)]));
+        return TestRestore.Of(source.State);
+    }
+}
