@@ -97,7 +97,7 @@ public sealed class SlotMoveTests : IDisposable
     [InlineData(1L << 30, 2.5, false)]
     [InlineData(0, 1.5, true)]
     [InlineData(0, 2.5, false)]
-    public void Target_is_full_when_its_heap_has_no_room_for_the_staged_records_twice(long maxMemory, double heapPerData, bool isFull)
+    public void Below_level_7_a_target_needs_room_for_the_staged_records_twice(long maxMemory, double heapPerData, bool isFull)
     {
         Restart(MoveLimits.Default);
         for (var i = 0; i < 300; i++) _shards[0].Do("SET", $"key:{i}", new string('v', 10_000));
@@ -109,6 +109,29 @@ public sealed class SlotMoveTests : IDisposable
         var limits = default(MemoryLimits) with { Servers = new ServerLimits(maxMemory == 0 ? 0 : heap.DataBytes, 0, 0, heap) };
 
         Assert.Equal(isFull, StagingRoom.IsFull(target, new MemoryUse(target, limits)));
+    }
+
+    [Fact]
+    public void End_of_a_move_that_exceeds_the_memory_of_a_command_releases_the_staged_records()
+    {
+        Restart(MoveLimits.Default);
+        for (var i = 0; i < 2000; i++) _shards[0].Do("SET", $"{{a}}{i}", new string('v', 1000 + (i % 4 * 2000)), "EX", "100000");
+        Fill();
+        var (contents, target) = (_shards.Contents(), _shards[1]);
+        Move();
+        _shards.RunUntil(() => target.State.Shard!.Incoming?.IsSealed == true);
+        var (staged, digest) = (target.State.Staging.Area!.Databases.First.Table, StateDigest.Of(target.State));
+        using var snapshot = target.State.OpenView();
+        target.LimitMemory(1_000_000);
+
+        _shards.Settle();
+
+        Assert.Equal(contents, _shards.Contents());
+        Assert.InRange(staged.Heap.SlabBytes, 0, 1_000_000);
+        var viewed = new StateDigest();
+        viewed.AddMetadata(snapshot);
+        while (snapshot.TryNext(out var items)) viewed.AddItems(snapshot.Database, items.Span);
+        Assert.Null(digest.FindDifference(viewed));
     }
 
     [Fact]

@@ -114,7 +114,7 @@ internal sealed class ShardOwn() : ImportOperation(
         }
 
         x.Budget.ChargeElements(area.Databases.Count);
-        x.Log.Databases.AddAll(area.Databases);
+        x.Log.Databases.AddAll(area.Databases, x.Log.Allowance.CommandBytes);
         x.Log.Databases.Outcomes.Cut();
         var slots = shard.Directory.Slots.Assign(shard.Incoming!.Slots, new SlotOwner(shard.Id, generation));
         Drop(ref x, shard with { Directory = shard.Directory with { Slots = slots }, SlotsChangedAt = x.Index });

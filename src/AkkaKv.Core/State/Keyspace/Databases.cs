@@ -227,9 +227,10 @@ internal sealed class Databases
     }
 
     /// <summary>Adds the keys of a staging area, none of which may exist here. The area must be dropped afterwards.</summary>
-    public void AddAll(Databases staged)
+    /// <param name="copiedBytesMax">Records are copied. If there are more than this, their slabs are released along the way.</param>
+    public void AddAll(Databases staged, long copiedBytesMax)
     {
-        var items = new List<Item>();
+        var (items, releasesSlabs) = (new List<Item>(), staged.Memory.Bytes > copiedBytesMax);
         for (var number = 0; number < Limits.DatabasesMax; number++)
         {
             if (staged.Find(number)?.Table is not { Count: > 0 } table) continue;
@@ -237,7 +238,18 @@ internal sealed class Databases
             {
                 items.Clear();
                 table.PartitionAt(partition)?.CopyTo(items, ItemAccess.View);
-                foreach (var item in items) Open(number).Put(null, item);
+                foreach (var item in items)
+                {
+                    var address = item.Location.Address;
+                    var isReleased = releasesSlabs && !address.IsObject;
+                    if (isReleased) table.Unlink(item);
+                    Open(number).Put(null, item);
+
+                    // Only views read a staging area, and they have got a copy.
+                    if (isReleased) table.Heap.Free(address);
+                }
+
+                if (releasesSlabs) table.Heap.Compact(table, long.MaxValue, hasHolds: false);
             }
         }
     }

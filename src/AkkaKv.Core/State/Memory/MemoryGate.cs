@@ -58,7 +58,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
         if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.Allowance.CommandBytes) };
 
-        // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance, or to the size of what is staged.
+        // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.
         var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
         if (isClientWrite && context.IsFull && MemoryDemand.CreatesData(command))
         {
