@@ -43,6 +43,9 @@ internal sealed class HeapTable
 
     public HeapLimit Limit { get; }
 
+    /// <summary>What old versions may borrow: up to half of the share for clients, while no client needs it.</summary>
+    public long SpareClientBytes => Math.Max(0, Math.Min(LeftOf(HeapShare.Clients), LimitOf(HeapShare.Clients) / 2));
+
     /// <summary>Returns the largest share that the data can have in a heap, whatever <c>max-memory</c> says.</summary>
     public static long DataBytesMaxIn(long heapBytes) => Math.Max(heapBytes - BesideDataBytesMin, heapBytes / 3);
 

@@ -100,7 +100,7 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
         }
         catch (InsufficientMemoryException failure)
         {
-            End($"OOM the backup was cancelled: {failure.Message}. Take it over a faster connection, or when fewer keys are written");
+            End($"OOM the backup was cancelled: {failure.Message}. Take it over a faster connection, when less is written, or add memory");
         }
     }
 

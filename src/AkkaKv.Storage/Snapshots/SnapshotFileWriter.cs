@@ -138,7 +138,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
         _file.Sync();
         _unsynced = 0;
-        if (_view?.RetainedBytes > RetainedBytesMax) _throttle.SkipPause();
+        if (_view is { IsAwaited: true } or { RetainedBytes: > RetainedBytesMax }) _throttle.SkipPause();
         else _throttle.Pause();
     }
 }

@@ -24,6 +24,7 @@ public sealed class ViewGuardTests
     public ViewGuardTests()
     {
         _heap.Report(HeapShare.Data, _heap.Limit.DataBytes);
+        _heap.Report(HeapShare.Clients, _heap.LimitOf(HeapShare.Clients));
         _guard = new ViewGuard(_heap, _clock);
         Assert.InRange(_heap.LimitOf(HeapShare.OldVersions), ShareBytes - 10, ShareBytes);
     }
@@ -58,6 +59,45 @@ public sealed class ViewGuardTests
         _log.Do(["DEL", .. Enumerable.Range(0, 2 * Keys).Select(static key => $"k{key}")]);
 
         Assert.True(view.IsAbandoned);
+    }
+
+    [Fact]
+    public void Backup_keeps_a_long_string_in_the_memory_of_clients_until_they_need_it()
+    {
+        _heap.Report(HeapShare.Clients, 0);
+        Do("SETRANGE", "bitmap", $"{ShareBytes * 3 / 2}", "v");
+        using var view = _log.State.OpenView();
+
+        Do("SETBIT", "bitmap", "1", "1");
+        Assert.False(view.IsAbandoned);
+
+        _heap.Report(HeapShare.Clients, _heap.LimitOf(HeapShare.Clients));
+        _guard.Check(_log.State);
+        Assert.True(view.IsAbandoned);
+    }
+
+    [Fact]
+    public void Applying_waits_for_all_of_a_snapshot_after_entries_have_abandoned_two()
+    {
+        Do("SETRANGE", "bitmap", $"{4 * ShareBytes}", "v");
+        foreach (var expected in new[] { 0, 0, 1, 2 })
+        {
+            using var interrupted = OpenSnapshot();
+            _guard.Check(_log.State);
+            var waited = 0;
+            for (; _guard.WaitsUntil is not null; waited++, _guard.Check(_log.State)) _clock.Now += ViewGuard.PatienceMin;
+            Do("SETBIT", "bitmap", "1", $"{_log.State.AppliedIndex.Value % 2}");
+            Assert.Equal((expected, true), (waited, interrupted.IsAbandoned));
+        }
+
+        using var view = OpenSnapshot();
+        _guard.Check(_log.State);
+        for (var writer = new SnapshotWriter(view); _guard.WaitsUntil is not null; _guard.Check(_log.State)) writer.WriteNext(Output());
+        Assert.Equal((true, false), (view.IsClosed, view.IsAbandoned));
+
+        using var next = OpenSnapshot();
+        _guard.Check(_log.State);
+        Assert.Null(_guard.WaitsUntil);
     }
 
     [Fact]
@@ -186,7 +226,7 @@ public sealed class ViewGuardTests
         cluster.Put(0, "key", value);
         cluster.Run(100);
         using var view = replica.State.OpenView();
-        (view.IsOwnSnapshot, view.SessionBytes) = (true, 20 << 20);
+        (view.IsOwnSnapshot, view.SessionBytes) = (true, 30 << 20);
 
         var reply = cluster.Put(0, "key", "new");
         cluster.Run(1_000);

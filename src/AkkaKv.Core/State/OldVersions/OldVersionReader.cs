@@ -19,6 +19,9 @@ internal abstract class OldVersionReader : IDisposable
     /// <summary>True for the server's own snapshot, without which its disk would fill. Applying waits for it.</summary>
     public bool IsOwnSnapshot { get; set; }
 
+    /// <summary>True if applying waits for all of this snapshot, which must therefore not be throttled. For any thread.</summary>
+    public bool IsAwaited { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The memory that only this reader keeps alive, as far as it has been measured. For any thread.</summary>
     public abstract long RetainedBytes { get; }
 
