@@ -28,7 +28,8 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     /// <summary>The distance from the limit at which commands that create data are still accepted.</summary>
     private const int GapBytes = 1024 * 1024;
 
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
+    /// <summary>A start, or a query that reads all data, takes minutes on a busy machine.</summary>
+    public static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(10);
 
     private readonly List<string> _faults = [];
     private ProcessCluster? _cluster;
@@ -56,7 +57,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         _cluster = new ProcessCluster(size, settings, new ProcessClusterOptions { BaseSettings = "" });
         foreach (var server in Servers) (server.Build, server.Environment["DOTNET_GCHeapHardLimit"]) = (Build, $"0x{heap << 20:X}");
         (Items, _padding, Generation) = (0, 0, Generation + 1);
-        await _cluster.StartAllAsync(StartTimeout);
+        await _cluster.StartAllAsync(StepTimeout);
         await First.ExpectAsync("JSON.SET ready $ 1", "+OK"); // The feature level has been raised.
         if (_ballast is not null) await FillAsync(_ballast);
     }
@@ -153,7 +154,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
             var before = server.LogLinesWith(Written).Length;
             server.Ask("BGREWRITEAOF");
             await server.Process.EventuallyAsync(
-                () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StartTimeout, Wait.HttpInterval);
+                () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StepTimeout, Wait.HttpInterval);
         }
     }
 
@@ -182,7 +183,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         var expected = Backup(First);
         Assert.NotNull(expected);
         foreach (var server in Servers) server.Kill();
-        await _cluster!.StartAllAsync(StartTimeout);
+        await _cluster!.StartAllAsync(StepTimeout);
         foreach (var server in Servers) Assert.Null(expected.FindDifference(Backup(server) ?? new StateDigest()));
     }
 

@@ -262,7 +262,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         }
 
         await BesideOverwritesAsync(store, ballast, () => follower.Process.EventuallyAsync(
-            () => Task.FromResult(follower.Ask("EXISTS filler") == ":1"), "the follower catches up", TimeSpan.FromMinutes(10)));
+            () => Task.FromResult(follower.Ask("EXISTS filler") == ":1"), "the follower catches up", FullStore.StepTimeout));
     }
 
     /// <summary>Repeats the commands until the store refuses them.</summary>

@@ -42,7 +42,7 @@ internal sealed class Traffic
     public async Task<string?> SendAsync(ServerUnderTest server)
     {
         using var socket = await ConnectAsync(server);
-        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        using var timeout = new CancellationTokenSource(FullStore.StepTimeout);
         var error = await ExchangeAsync(socket, number: 0, reads: true, timeout.Token);
         return timeout.IsCancellationRequested ? throw new TimeoutException("The server has not replied.") : error;
     }
