@@ -83,6 +83,17 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public void Writes_of_the_same_keys_beside_a_query_are_counted() => Measure(server =>
+    {
+        server.Run([Create("numeric", "i", "k"), .. Enumerable.Range(0, 10).Select(static key => $"HSET k{key} f 0 g {key:D3000}")]);
+        server.Store.Settle();
+        var query = server.Store.Begin(SearchStore.Split("FT.SEARCH i * LIMIT 0 0"));
+        server.Run(Enumerable.Range(0, 1_000).Select(static write => $"HINCRBY k{write % 10} f 1"), perEntry: 10);
+        server.Check("written");
+        Assert.Equal(!server.IsControl, query() == "[10]");
+    });
+
+    [Fact]
     public void Long_definitions_are_counted() => Measure(server =>
     {
         server.Run(Enumerable.Range(0, 40).Select(static index =>
