@@ -8,7 +8,8 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
     private const string Hash = "local v = string.rep('v', LENGTH) "
         + "redis.call('HSET', 'k' .. i, 'f0', v, 'f1', v, 'f2', v, 'f3', v, 'f4', v, 'f5', v, 'f6', v, 'f7', v, 'f8', v, 'f9', v)";
 
-    private const int Groups = 8;
+    /// <summary>Their pending entries together exceed what a full heap has left.</summary>
+    private const int Groups = 24;
 
     public static Ballast Strings { get; } = new("small strings", "redis.call('SET', 'k' .. i, string.rep('v', 20 + i % 100))", 2000)
     {
