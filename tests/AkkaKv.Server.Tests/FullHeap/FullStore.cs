@@ -146,17 +146,15 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     }
 
     /// <summary>Has every server write a snapshot, and waits for them.</summary>
-    public async Task SnapshotAsync()
-    {
-        foreach (var server in Servers.Where(static server => !server.IsFrozen && Build == ServerBuild.Current))
+    public Task SnapshotAsync() => Task.WhenAll(Servers.Where(static server => !server.IsFrozen && Build == ServerBuild.Current)
+        .Select(static server =>
         {
             const string Written = "The requested snapshot is written";
             var before = server.LogLinesWith(Written).Length;
             server.Ask("BGREWRITEAOF");
-            await server.Process.EventuallyAsync(
+            return server.Process.EventuallyAsync(
                 () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StepTimeout, Wait.HttpInterval);
-        }
-    }
+        }));
 
     /// <summary>Returns the digest of a server's backup; null if the backup was cancelled for lack of memory.</summary>
     public static StateDigest? Backup(ServerUnderTest server)
@@ -180,8 +178,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     {
         await (isCache ? PadAsync(freeBytes: 16 * GapBytes) : Task.CompletedTask);
         await First.Process.EventuallyAsync(() => !isCache || IsBelowLimit(), "eviction ends");
-        var expected = Backup(First);
-        Assert.NotNull(expected);
+        var expected = await DigestAtRestAsync();
         foreach (var server in Servers) server.Kill();
         await _cluster!.StartAllAsync(StepTimeout);
         foreach (var server in Servers) Assert.Null(expected.FindDifference(Backup(server) ?? new StateDigest()));
@@ -201,6 +198,29 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     {
         using var client = First.Connect();
         return UsedOf(client) < LimitOf(client);
+    }
+
+    /// <summary>
+    /// The state still changes while indexes catch up, whose progress is logged, and while writes of disconnected clients are in flight.
+    /// </summary>
+    private async Task<StateDigest> DigestAtRestAsync()
+    {
+        using var client = Connect();
+        var queries = client.Request("FT._LIST").Items.Select(static index => new[] { "FT.SEARCH", index.Text, "*", "LIMIT", "0", "0" });
+        var traffic = new Traffic(queries);
+        foreach (var server in Servers) await traffic.SendAsync(server);
+
+        StateDigest? digest = null;
+        await First.Process.EventuallyAsync(() => Task.FromResult(IsUnchanged()), "the state rests", StepTimeout, TimeSpan.FromSeconds(2));
+        return digest!;
+
+        bool IsUnchanged()
+        {
+            var earlier = digest;
+            digest = Backup(First);
+            Assert.NotNull(digest);
+            return !LongRun.IsOn || (earlier is not null && earlier.FindDifference(digest) is null);
+        }
     }
 
     private async Task SurviveAsync()
