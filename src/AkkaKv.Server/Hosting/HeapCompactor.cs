@@ -1,14 +1,19 @@
+using System.Runtime;
+
 namespace AkkaKv.Server.Hosting;
 
 /// <summary>
-/// Compacts a heap that is about to reach its limit, and releases all of its free memory. The runtime's own last collection before it fails
-/// an allocation keeps the regions that it has freed for future small objects. A large array then finds no room, although a sixth of the
-/// heap is free (.NET 10, <c>compute_basic_region_budgets</c>). Only an aggressive collection releases those regions.
+/// Compacts a heap that is about to reach its limit, because the runtime's own last collection (.NET 10) can fail with a sixth of the heap
+/// free. If the heap has no free region for small objects, that collection only sweeps (<c>special_sweep_p</c>). If it has many, it keeps
+/// them, and a large array finds no room (<c>compute_basic_region_budgets</c>). This class therefore leaves a few.
 /// </summary>
 internal sealed class HeapCompactor
 {
     /// <summary>The heap is compacted when less than its limit divided by this number is left. One command needs about that much.</summary>
     private const int RoomDivisor = 10;
+
+    /// <summary>Free regions may take the limit divided by this number.</summary>
+    private const int FreeRegionsDivisor = 16;
 
     /// <summary>The least memory that the heap has had since it was last compacted.</summary>
     private long _leastBytes;
@@ -21,12 +26,25 @@ internal sealed class HeapCompactor
     public static bool IsDue(long bytes, long leastBytes, long limit) =>
         limit - bytes < Math.Min(limit / RoomDivisor, (limit - leastBytes) / 2);
 
+    /// <summary>Returns false if too many free regions remain. Only an aggressive collection releases them, and it releases all.</summary>
+    private static bool TryCompactAndKeepFreeRegions()
+    {
+        GCSettings.LargeObjectHeapCompactionMode = GCLargeObjectHeapCompactionMode.CompactOnce;
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
+        var heap = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+        return heap.TotalCommittedBytes - heap.HeapSizeBytes <= heap.TotalAvailableMemoryBytes / FreeRegionsDivisor;
+    }
+
     private void OnCollected()
     {
         var heap = GC.GetGCMemoryInfo();
         _leastBytes = Math.Min(_leastBytes, heap.TotalCommittedBytes);
         if (!IsDue(heap.TotalCommittedBytes, _leastBytes, heap.TotalAvailableMemoryBytes)) return;
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+
+        // Many small objects leave many free regions, and take long to compact, so they are spared the first attempt.
+        var hasManySmallObjects = heap.GenerationInfo[GC.MaxGeneration].SizeAfterBytes > heap.TotalAvailableMemoryBytes / 4;
+        if (hasManySmallObjects || !TryCompactAndKeepFreeRegions())
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         _leastBytes = GC.GetGCMemoryInfo().TotalCommittedBytes;
     }
 }
