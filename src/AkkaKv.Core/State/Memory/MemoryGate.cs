@@ -91,7 +91,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     private void ReleaseDeletedData(in MemoryUse use)
     {
         var deletedBytes = Math.Max(context.Databases.Reclaimer.FreedBytes, _previousBytes - use.Bytes);
-        if (deletedBytes > use.Heap.CommandBytes / 2) state.ReleaseDeletedData();
+        if (deletedBytes > use.Heap.CommandBytes / 4) state.ReleaseDeletedData();
         _previousBytes = use.Bytes;
     }
 
