@@ -140,6 +140,12 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
             var ended = Servers.FirstOrDefault(static server => !server.IsRunning);
             _faults.Add($"{name}: {Shorten(ended is null ? failure.Message : $"server {ended.Id} ended: {ended.Process.Errors}")}");
             log($"FAULT {_faults[^1]}");
+            log(failure.StackTrace ?? "");
+            foreach (var server in Servers)
+            {
+                foreach (var line in server.LogLinesWith("AkkaKv").TakeLast(10)) log($"server {server.Id}: {Shorten(line)}");
+            }
+
             if (_faults.Count == FaultsMax) AssertNoFaults();
             await StartAsync();
         }
