@@ -83,10 +83,11 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     /// <param name="freeBytes">Additional room to leave.</param>
     public async Task PadAsync(long freeBytes = 0)
     {
-        using var client = First.Connect();
-        client.Require("SELECT", PaddingDatabase);
         for (var attempt = 0; attempt < 20; attempt++)
         {
+            // A server closes the connection of a write that has timed out behind other clients' commands.
+            using var client = First.Connect();
+            client.Require("SELECT", PaddingDatabase);
             var missing = (int)Math.Max(-_padding, (LimitOf(client) - GapBytes - freeBytes - UsedOf(client)) / (PaddingBytes * 17 / 16));
             if (Math.Abs(missing) < GapBytes / PaddingBytes / 2) return;
             var (first, count) = missing < 0 ? (_padding + missing, -missing) : (_padding, Math.Min(missing, 500));
