@@ -247,8 +247,13 @@ public sealed class MemoryGateTests
     [Fact]
     public void Backup_of_a_store_that_has_passed_its_hard_limit_fits_into_an_empty_one()
     {
+        // The copy of a single long value has a limit of its own, see RestoreHeapTests.
+        _log.Do("DEL", "filler");
+        for (var part = 0; part < 4; part++) _log.Do("SET", $"filler{part}", new string('x', 500_000));
         var (restore, target) = (TestRestore.Of(_log.State), TestLog.AtLevel(FeatureLevel.Current));
-        Set(target, Limits(0, dataBytes: 800_000, commandBytes: 1_100_000));
+        var limits = Limits(0, dataBytes: 800_000, commandBytes: 1_100_000);
+        Set(target, limits);
+        Assert.True(_log.State.MemoryBytes > limits.Servers.Heap.HardBytes);
 
         restore.RunOn(target);
 

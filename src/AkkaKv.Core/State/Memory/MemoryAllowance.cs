@@ -22,7 +22,7 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
         // A removal may also use what its input leaves of the other half of the share.
         if (largeInputBytes is { } inputBytes && MemoryDemand.OnlyRemoves(operation)) bytes += Math.Max(0, bytes - inputBytes);
 
-        // The backup of any store must fit into an equal one.
+        // A restore may reach any size that the store of its backup can have had.
         var dataBytesMax = operation.Is(CommandFlags.Staging) ? heap.CeilingBytes : heap.HardBytes;
         return new MemoryAllowance(bytes, Math.Max(bytes, heap.CopiedStringBytes), Math.Max(0, dataBytesMax - dataBytes));
     }
