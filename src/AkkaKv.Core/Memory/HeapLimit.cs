@@ -12,7 +12,8 @@ internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
     public long HardBytes => DataBytes + CommandBytes;
 
     /// <summary>
-    /// The size that no store exceeds. The last command may pass the hard limit a little, and the log learns the size of indexes late.
+    /// The size up to which a restore or a rebuilt index may fill a store. It is above the hard limit, because the last command may pass
+    /// that a little, and the log learns the size of indexes late.
     /// </summary>
     public long CeilingBytes => HardBytes + (CommandBytes / 2);
 

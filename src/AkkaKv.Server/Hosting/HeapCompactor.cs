@@ -5,7 +5,8 @@ namespace AkkaKv.Server.Hosting;
 /// <summary>
 /// Compacts a heap that is about to reach its limit, because the runtime's own last collection (.NET 10) can fail with a sixth of the heap
 /// free. If the heap has no free region for small objects, that collection only sweeps (<c>special_sweep_p</c>). If it has many, it keeps
-/// them, and a large array finds no room (<c>compute_basic_region_budgets</c>). This class therefore leaves a few.
+/// them, and a large array finds no room (<c>compute_basic_region_budgets</c>). This class therefore releases them only if there
+/// are many. It runs on the finalizer thread, so it makes such a failure rare and cannot rule it out.
 /// </summary>
 internal sealed class HeapCompactor
 {
@@ -41,7 +42,7 @@ internal sealed class HeapCompactor
         _leastBytes = Math.Min(_leastBytes, heap.TotalCommittedBytes);
         if (!IsDue(heap.TotalCommittedBytes, _leastBytes, heap.TotalAvailableMemoryBytes)) return;
 
-        // Many small objects leave many free regions, and take long to compact, so they are spared the first attempt.
+        // Many small objects leave many free regions and take long to compact, so one aggressive collection replaces two pauses.
         var hasManySmallObjects = heap.GenerationInfo[GC.MaxGeneration].SizeAfterBytes > heap.TotalAvailableMemoryBytes / 4;
         if (hasManySmallObjects || !TryCompactAndKeepFreeRegions())
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
