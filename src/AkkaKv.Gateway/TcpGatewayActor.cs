@@ -46,7 +46,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly InProcessClients _inProcess;
     private readonly PrimaryAnnouncer _primaries;
     private readonly GraphBuilder _graphBuilder;
-    private readonly TableCharge _compiledScripts;
+    private readonly MemorySweeper _memory;
     private ClientLoopGroup? _loops;
     private UserList? _users;
     private bool _hasCaughtUp;
@@ -63,7 +63,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         var graphFiles = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => _log.Warning("{0}", problem)) : null;
         _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
         _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
-        _compiledScripts = new TableCharge(_gateway.ClientMemory);
+        _memory = new MemorySweeper(_gateway);
+        settings.Heap.EvictClients = _memory.Sweep;
         _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
         var self = Self;
@@ -340,7 +341,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             summary = summary.With(connection.Client);
         }
 
-        SweepMemory();
+        _memory.Sweep();
         _gateway.Statistics.Clients = summary;
         _gateway.Statistics.TakeSample(now);
         _gateway.Backups.Expire(now);
@@ -357,17 +358,6 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             CheckCatchUp(now);
         _primaries.Check();
         OnRefreshSentinel();
-    }
-
-    /// <summary>Shrinks the caches that no longer fit, before clients are evicted for them.</summary>
-    private void SweepMemory()
-    {
-        var engines = _gateway.View.State.ReadingEngines;
-        if (!_compiledScripts.HasRoomFor(engines.CachedBytes - _compiledScripts.Bytes))
-            engines.Clear();
-        _compiledScripts.Set(engines.CachedBytes);
-        _gateway.TrackedKeys!.Sweep();
-        _gateway.ClientMemory.Sweep();
     }
 
     /// <summary>

@@ -88,6 +88,18 @@ internal sealed class CursorTable(TableCharge charge)
         }
     }
 
+    /// <summary>Deletes the cursors that have been idle the longest, if the limit has fallen below their size.</summary>
+    public void Trim()
+    {
+        lock (_lock)
+        {
+            if (charge.Bytes <= charge.Limit)
+                return;
+            foreach (var (id, _) in _open.OrderBy(static cursor => cursor.Value.UsedAt).TakeWhile(_ => charge.Bytes > charge.Limit))
+                Remove(id);
+        }
+    }
+
     /// <summary>As in Redis, a full page is never the last, so a client that has got the rows it asked for can delete the cursor.</summary>
     private static bool IsLast(Range rows, AggregateResult result, long count) =>
         rows.End.Value == result.Count && rows.End.Value - rows.Start.Value < count;

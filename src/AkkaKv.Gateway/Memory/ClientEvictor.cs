@@ -23,6 +23,9 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
 
     public long Now => time.GetMilliseconds();
 
+    /// <summary>True while evicted clients still hold memory.</summary>
+    public bool IsFreeing => Volatile.Read(ref _evictedBytes) > 0;
+
     private long RemainingBytes => memory.Bytes - Volatile.Read(ref _evictedBytes);
 
     private bool IsExceeded =>
@@ -64,6 +67,8 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     {
         Volatile.Write(ref _unevictableBytes, 0);
         EvictIfExceeded();
+        if (!memory.HasRoomForConnection)
+            EvictKeepers();
     }
 
     /// <summary>Removes the charge of a client that has ended.</summary>
@@ -71,6 +76,21 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     {
         lock (_lock)
             Interlocked.Add(ref _evictedBytes, -charge.End());
+    }
+
+    /// <summary>What clients have kept under a higher limit, such as subscriptions, must not lock out new connections.</summary>
+    private void EvictKeepers()
+    {
+        lock (_lock)
+        {
+            var keepers = FindHolders(static client => client.Memory.KeptBytes + client.Memory.SubmittedBytes, ClientMemory.ShortBytesMax);
+            var (bytes, limit) = (keepers.Sum(static keeper => keeper.Bytes), memory.KeptBytesMax);
+            if (bytes <= limit)
+                return;
+            Evict(
+                EvictionOrder.Of(keepers, limit), RemainingBytes - (bytes - limit),
+                $"subscriptions, blocked keys and tracked prefixes took more than {limit} bytes (see max-memory and max-command-memory)");
+        }
     }
 
     /// <summary>Returns true if the remaining memory has fallen to the target.</summary>

@@ -81,6 +81,8 @@ internal sealed class ClientMemory
         if (Math.Max(before, after) > SmallBuffersBytesMax)
             Interlocked.Add(ref _largeBufferBytes, LargePartOf(after) - LargePartOf(before));
         Change(ref _bufferBytes, after - before);
+        if (after > Math.Max(before, SmallBuffersBytesMax))
+            _heap.CollectGarbage();
 
         static long LargePartOf(long bytes) => bytes > SmallBuffersBytesMax ? bytes : 0;
     }

@@ -38,8 +38,7 @@ internal sealed class SlowLog(TableCharge charge)
         set
         {
             Volatile.Write(ref _countMax, value);
-            lock (_entries)
-                Trim();
+            Trim();
         }
     }
 
@@ -81,12 +80,16 @@ internal sealed class SlowLog(TableCharge charge)
         }
     }
 
-    private void Trim()
+    /// <summary>Drops the oldest entries that exceed a limit.</summary>
+    public void Trim()
     {
-        while (_entries.Last is { } oldest && (_entries.Count > CountMax || !charge.HasRoomFor(0)))
+        lock (_entries)
         {
-            _entries.RemoveLast();
-            charge.Add(-oldest.Value.Bytes);
+            while (_entries.Last is { } oldest && (_entries.Count > CountMax || !charge.HasRoomFor(0)))
+            {
+                _entries.RemoveLast();
+                charge.Add(-oldest.Value.Bytes);
+            }
         }
     }
 }

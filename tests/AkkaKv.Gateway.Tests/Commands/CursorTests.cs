@@ -11,8 +11,12 @@ public sealed class CursorTests : IDisposable
 {
     private const string Aggregate = "FT.AGGREGATE i * SORTBY 1 @n WITHCURSOR";
 
-    private readonly GatewayFixture _fixture = new(static settings =>
-        settings with { Time = new TestClock(), LargeReadLimits = settings.LargeReadLimits with { MemoryBytes = 64 << 20 } });
+    private readonly GatewayFixture _fixture = new(static settings => settings with
+    {
+        Time = new TestClock(),
+        LargeReadLimits = settings.LargeReadLimits with { MemoryBytes = 64 << 20 },
+        Heap = new HeapTable(400 << 20, 304 << 20),
+    });
 
     private readonly ProcessorClient _client;
 
@@ -136,6 +140,20 @@ public sealed class CursorTests : IDisposable
         Assert.Equal(2, Cursors.Count);
         Do($"FT.CURSOR DEL i {first.Items[1].Integer}");
         Assert.NotEqual(0, Open("LOAD *"));
+    }
+
+    [Fact]
+    public void Cursors_that_have_been_idle_the_longest_are_deleted_when_the_data_takes_their_memory()
+    {
+        Do(Enumerable.Range(1, 5).Select(static n => $"HSET k{n} long {new string('x', 800_000)}"));
+        var (used, idle, heap) = (Open("LOAD *"), Open("LOAD *"), _fixture.Context.Settings.Heap);
+        _fixture.Advance(TimeSpan.FromSeconds(1));
+        Do($"FT.CURSOR READ i {used}");
+
+        heap.Report(HeapShare.Data, heap.Limit.DataBytes);
+        heap.EvictClients();
+
+        Assert.Equal([true, false], new[] { idle, used }.Select(id => Do($"FT.CURSOR DEL i {id}").IsError));
     }
 
     [Fact]

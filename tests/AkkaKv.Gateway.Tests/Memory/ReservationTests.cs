@@ -299,6 +299,21 @@ public sealed class ReservationTests : IDisposable
     }
 
     [Fact]
+    public void Subscriptions_leave_room_for_connections_when_the_data_takes_their_memory()
+    {
+        var heap = new HeapTable(32 * MiB, 0);
+        Open(settings => settings with { Heap = heap });
+        for (var i = 0; i < 100; i++)
+            Fixture.Connect().Request("SUBSCRIBE", i.ToString("D60000", CultureInfo.InvariantCulture));
+
+        heap.Report(HeapShare.Data, heap.Limit.DataBytes);
+
+        Assert.True(SpinWait.SpinUntil(() => !heap.EvictClients(), RawClient.Timeout));
+        Assert.InRange(Memory.KeptBytes, Memory.Limit / 2, Memory.ReservableBytes);
+        Fixture.Connect().Run("PING => PONG");
+    }
+
+    [Fact]
     public void Connections_are_refused_without_memory_and_evicted_when_the_data_takes_it()
     {
         var heap = new HeapTable(3 * 512 * 1024, 0);

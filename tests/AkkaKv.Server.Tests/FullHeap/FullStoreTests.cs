@@ -132,6 +132,20 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
             && one.Operations.Any(static operation => operation.Is(CommandFlags.DenyOutOfMemory))).ToList();
         Assert.NotEmpty(cases);
         foreach (var one in cases) await run.BurstAsync(one);
+        await store.StepAsync("a burst beside subscribers", () => BurstBesideSubscribersAsync(store));
+    }
+
+    /// <summary>The clients of an empty store borrow memory that the data can take back within a fraction of a second.</summary>
+    private static async Task BurstBesideSubscribersAsync(FullStore store)
+    {
+        var subscriptions = new Traffic(CommandRun.Expand("SUBSCRIBE ‹200:new§«3000:c»›"));
+        await subscriptions.SendFromManyAsync([store.First], 3 * CommandRun.CrowdTime, reads: static _ => true, meanwhile: async () =>
+        {
+            using var client = store.Connect();
+            client.Pipeline(CommandRun.Expand("310× SETRANGE k% 1000000 x"));
+            Assert.InRange(client.Info("memory", "heap_clients_used"), 1 << 20, client.Info("memory", "heap_clients_limit") * 3 / 2);
+        });
+        await store.First.ExpectAsync("FLUSHALL", "+OK");
     }
 
     /// <summary>Creates indexes, each with a document that changes, until the store refuses that.</summary>

@@ -9,6 +9,7 @@ internal sealed class LogApplier(
 {
     private readonly CatchUpThrottle _throttle = new();
     private readonly ViewGuard _views = new(settings.Heap, clock);
+    private readonly ClientGuard _clients = new(settings.Heap, clock);
     private ILargeWork? _large;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
@@ -32,14 +33,16 @@ internal sealed class LogApplier(
     /// <summary>The time at which the last large work was completed.</summary>
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
-    /// <summary>The end of the catch-up throttle's pause, or of a wait for the snapshot; null if there is none.</summary>
-    public Instant? PausedUntil => _views.WaitsUntil ?? _throttle.PausedUntil;
+    /// <summary>The end of the catch-up throttle's pause, or of a wait for memory; null if there is none.</summary>
+    public Instant? PausedUntil => WaitsForMemoryUntil ?? _throttle.PausedUntil;
 
     /// <summary>Whether applying is delayed. A lease holder ignores the catch-up throttle, because its clients may be waiting.</summary>
-    public bool IsPaused => _views.WaitsUntil is not null
+    public bool IsPaused => WaitsForMemoryUntil is not null
         || (_throttle.PausedUntil is not null && _throttle.IsPaused(clock.Now) && !leases.IsValid(clock.Now));
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
+
+    private Instant? WaitsForMemoryUntil => _views.WaitsUntil ?? _clients.WaitsUntil;
 
     /// <summary>Replaces the state with a new or a loaded one.</summary>
     public void Replace(KeyValueState next)
@@ -63,12 +66,14 @@ internal sealed class LogApplier(
         var before = Applied;
         if (commit <= before || IsBusy) return false;
         _views.Check(State);
-        if (_views.WaitsUntil is not null) return false;
+        _clients.Check();
+        if (WaitsForMemoryUntil is not null) return false;
         var isFarBehind = settings.IsFarBehind(log, before);
         if (!isFarBehind) _throttle.Reset();
         else if (IsPaused) return false;
         else _throttle.BeginBatch(clock.Now, before, announced);
 
+        settings.Heap.CollectGarbage();
         var bytesMax = settings.BatchBytes(_throttle);
         var (bytes, workMax, began) = (0L, State.WorkDone + Limits.EntryWorkBytesMax, clock.Now);
         for (var index = Applied.Next; index <= commit && bytes < bytesMax && State.WorkDone < workMax; index = index.Next)

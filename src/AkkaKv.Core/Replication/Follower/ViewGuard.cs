@@ -4,9 +4,9 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Keeps the old versions that snapshots, backups, slot moves and slow reads need within <see cref="HeapShare.OldVersions"/>. When the
-/// share is used up, the reader that keeps the most fails. If that is the server's own snapshot, applying waits for it instead: it reads
-/// the old versions first, and the disk would fill without it. A single entry cannot wait, and abandons a reader that would keep too much.
-/// If that keeps happening to the server's own snapshot, applying waits for the next one from its start.
+/// share is used up, the reader that keeps the most fails. The disk would fill without the server's own snapshot, so applying waits for
+/// that instead, and it reads the old versions first. A single entry cannot wait, and abandons a reader that would keep too much. If that
+/// keeps happening to the server's own snapshot, applying waits for the next one from its start.
 /// </summary>
 internal sealed class ViewGuard(HeapTable heap, IClock clock)
 {
@@ -37,58 +37,56 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     /// <summary>While applying must wait for the snapshot, the time of the next check; otherwise null.</summary>
     public Instant? WaitsUntil { get; private set; }
 
-    /// <summary>One long string may exceed the share, so the readers also borrow from the clients.</summary>
-    private long LeftBytes => heap.LeftOf(HeapShare.OldVersions) + heap.SpareClientBytes;
+    private bool IsExceeded =>
+        heap.LeftOf(HeapShare.OldVersions) < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
 
-    private bool IsExceeded => LeftBytes < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
-
-    /// <summary>Takes over the new readers of a state, and forgets those that have ended. An entry may be running meanwhile.</summary>
+    /// <summary>Forgets the readers that have ended, and takes over the new ones of a state. An entry may be running meanwhile.</summary>
     public void Collect(KeyValueState state)
     {
-        while (state.NewReaders.TryDequeue(out var reader)) _readers.Add(reader);
-        if (_readers.Count == 0) return;
-        if (_readers.Exists(static reader => reader is { IsOwnSnapshot: true, IsClosed: true, IsAbandoned: false }))
-            (_patience, _interruptions) = (PatienceMin, 0);
-        if (_readers.Exists(static reader => reader is { IsOwnSnapshot: true, IsAbandoned: true })) _interruptions++;
-        _readers.RemoveAll(static reader => reader.IsClosed || reader.IsAbandoned);
+        if (_readers.Find(static reader => reader is { IsOwnSnapshot: true, HasEnded: true }) is { } snapshot)
+        {
+            _interruptions = snapshot.IsAbandoned ? _interruptions + 1 : 0;
+            if (!snapshot.IsAbandoned) _patience = PatienceMin;
+        }
+
+        _readers.RemoveAll(static reader => reader.HasEnded);
+        while (state.NewReaders.TryDequeue(out var reader))
+        {
+            reader.IsAwaited = reader.IsOwnSnapshot && _interruptions > InterruptionsMax;
+            if (reader.IsOwnSnapshot || !reader.HasEnded) _readers.Add(reader);
+        }
     }
 
     /// <summary>Measures the readers, and enforces the limit. Called on the replica's thread between entries.</summary>
     public void Check(KeyValueState state)
     {
         Collect(state);
-        var bytes = 0L;
-        foreach (var reader in _readers)
+        foreach (var reader in _readers) reader.Measure(state);
+        for (Count(); FindObstacle() is { } obstacle; Count())
         {
-            reader.Measure(state);
-            bytes += reader.RetainedBytes;
+            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly && TryWait()) return;
+            if (IsExceeded) Abandon(obstacle, state);
+            obstacle.IsAwaited = false;
         }
 
-        _claim.Bytes = bytes;
-        while (_readers.Count > 0 && IsExceeded)
-        {
-            var largest = _readers.MaxBy(static reader => reader.RetainedBytes)!;
-            if (largest.IsOwnSnapshot && !state.IsMetadataOnly && TryWait()) return;
-            _claim.Bytes = Math.Max(0, _claim.Bytes - largest.RetainedBytes);
-            _readers.Remove(largest);
-            largest.Abandon(state.IsMetadataOnly
-                ? "this server needs the memory to load another server's snapshot"
-                : "the data changes faster than it is read, and its old versions exceed their share of the heap, which is "
-                    + $"{(heap.LimitOf(HeapShare.OldVersions) + heap.SpareClientBytes) >> 20} MiB");
-        }
-
-        if (_interruptions > InterruptionsMax && _readers.Find(static reader => reader.IsOwnSnapshot) is { } snapshot)
-        {
-            snapshot.IsAwaited = true;
-            if (TryWait()) return;
-            _interruptions = InterruptionsMax;
-        }
+        (_waitingSince, WaitsUntil) = (null, null);
+        if (_readers.Count == 0) return;
 
         // The entries until the next check may exceed the share by the memory of a command.
-        var room = (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / Math.Max(1, _readers.Count);
+        var room = (Math.Max(0, heap.LeftOf(HeapShare.OldVersions)) + heap.SpareClientBytes + heap.Limit.CommandBytes) / _readers.Count;
         foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + room;
-        (_waitingSince, WaitsUntil) = (null, null);
     }
+
+    private void Count()
+    {
+        _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
+        heap.BorrowForOldVersions();
+    }
+
+    /// <summary>Returns the reader that must advance or fail before the next entry; null if there is none.</summary>
+    private OldVersionReader? FindObstacle() => IsExceeded
+        ? _readers.MaxBy(static reader => reader.RetainedBytes)
+        : _readers.Find(static reader => reader is { IsAwaited: true, HasEnded: false });
 
     private bool TryWait()
     {
@@ -97,5 +95,14 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         if (now - (_waitingSince ??= now) < _patience) return true;
         if (_patience < PatienceMax) _patience *= 2;
         return false;
+    }
+
+    private void Abandon(OldVersionReader reader, KeyValueState state)
+    {
+        _readers.Remove(reader);
+        reader.Abandon(state.IsMetadataOnly
+            ? "this server needs the memory to load another server's snapshot"
+            : "the data changes faster than it is read, and its old versions exceed their share of the heap, which is "
+                + $"{heap.LimitOf(HeapShare.OldVersions) >> 20} MiB");
     }
 }

@@ -13,6 +13,8 @@ internal abstract class OldVersionReader : IDisposable
 
     public bool IsAbandoned => _abandonedBecause is not null;
 
+    public bool HasEnded => IsClosed || IsAbandoned;
+
     /// <summary>Why the reader must fail; null unless it is abandoned.</summary>
     public string? AbandonedBecause => _abandonedBecause;
 
