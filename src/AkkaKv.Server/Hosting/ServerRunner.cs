@@ -26,6 +26,7 @@ internal sealed class ServerRunner
     private readonly RecentEvents _events;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
+    private readonly HeapCompactor _compactor = new();
     private volatile ReplicaView? _view;
 
     /// <summary>The cluster address that this process has found free.</summary>
@@ -77,7 +78,7 @@ internal sealed class ServerRunner
         // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         GcPauseLimiter.Start();
-        HeapCompactor.Start();
+        CollectionCallback.Register(_compactor.CompactIfDue);
         try
         {
             if (await RunStoreAsync(options, joining, stop).ConfigureAwait(false))
@@ -112,6 +113,7 @@ internal sealed class ServerRunner
     {
         using var store = new KeyValueStore(options, FatalExit.Fail);
         FatalExit.View = _view = store.View;
+        store.Heap.CollectGarbage = _compactor.CompactIfDue;
         store.Open();
         using var idleTrimmer = new IdleMemoryTrimmer(store);
         using var shrinkTrimmer = new ShrinkTrimmer(store);

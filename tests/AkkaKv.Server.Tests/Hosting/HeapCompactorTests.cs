@@ -5,13 +5,11 @@ namespace AkkaKv.Server.Tests.Hosting;
 public sealed class HeapCompactorTests
 {
     [Theory]
-    [InlineData(0, 360, false)]
-    [InlineData(0, 361, true)]
-    [InlineData(300, 361, true)]
-    [InlineData(370, 385, false)] // Compacting at nine tenths would follow every collection, and free nothing.
-    [InlineData(370, 386, true)]
-    public void Heap_is_compacted_when_garbage_has_filled_it(long leastBytes, long bytes, bool isDue) =>
-        Assert.Equal(isDue, HeapCompactor.IsDue(bytes, leastBytes, limit: 400));
+    [InlineData(0, 360)]
+    [InlineData(300, 360)]
+    [InlineData(370, 385)] // Compacting at nine tenths would follow every collection, and free nothing.
+    public void Heap_is_compacted_when_garbage_has_filled_it(long leastBytes, long threshold) =>
+        Assert.Equal(threshold, HeapCompactor.ThresholdOf(leastBytes, limit: 400));
 
     [Fact]
     public void Callback_runs_after_each_collection()
