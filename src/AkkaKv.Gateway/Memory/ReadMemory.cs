@@ -21,6 +21,9 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
     /// <summary>The least allowance for which a read waits, so that it does not start over many times.</summary>
     private const int RaisedBytesMin = 2 * 1024 * 1024;
 
+    /// <summary>The allowance with which a read of the change stream fills its reply.</summary>
+    private const int ChangesBytes = 8 * 1024 * 1024;
+
     /// <summary>The room in a reply for its framing, beyond the memory limit.</summary>
     private const int FramingBytes = 1024;
 
@@ -28,6 +31,9 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
 
     /// <summary>The largest allowance that was too small for the current read; 0 if none was.</summary>
     private long _exceededBytes;
+
+    /// <summary>The allowance for which the next attempt waits, if the previous one could tell; otherwise 0.</summary>
+    public long NeededBytes { get; set; }
 
     private GatewaySettings Settings => context.Gateway.Settings;
 
@@ -53,6 +59,8 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
     public ReserveOutcome ReserveForThreadPool()
     {
         var input = InputBytes;
+        if (NeededBytes > 0)
+            return context.Reservation.Reserve(input + NeededBytes);
         if (_exceededBytes > 0)
         {
             // The read may well need less than the raised allowance, so it is content with half of what a small heap has.
@@ -87,6 +95,9 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
         return Limit(environment, _allowedBytes) with { LargeLimits = isLarge ? limits : null };
     }
 
+    /// <summary>Takes the allowance for a read of the change stream, which includes its reply.</summary>
+    public long AllowForChanges() => Math.Max(AllowanceBytesMin, context.Reservation.Extend(InputBytes + ChangesBytes) - InputBytes);
+
     /// <summary>After an attempt has failed with an error: returns true if a higher allowance may help, which the next one needs.</summary>
     public bool TryRaise()
     {
@@ -96,7 +107,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
         return true;
     }
 
-    public void EndCommand() => _exceededBytes = 0;
+    public void EndCommand() => (_exceededBytes, NeededBytes) = (0, 0);
 
     private ReadEnvironment Limit(in ReadEnvironment environment, long bytes) =>
         environment with { ReplyBytesMax = (int)Math.Min(Settings.ReplyBytesMax, bytes + FramingBytes), MemoryBytesMax = bytes };

@@ -64,9 +64,9 @@ internal sealed class SubscriberTable<T>
     {
         lock (_lock)
         {
-            if (!_byName.TryRemove(name, out _, out var subscribers))
+            if (!_byName.TryGetValue(name, out var subscribers))
                 return null;
-            Count(subscribers, -1);
+            Remove(subscribers);
             CountMembers(-subscribers.Count);
             return subscribers;
         }
@@ -80,22 +80,26 @@ internal sealed class SubscriberTable<T>
             if (!subscribers.Remove(member) || !isCurrent)
                 return;
             CountMembers(-1);
-            if (subscribers.Count == 0 && _subscriberSets.TryRemove(subscribers.Name, out _))
-                Count(subscribers, -1);
+            if (subscribers.Count == 0)
+                Remove(subscribers);
         }
+    }
+
+    private void Remove(SubscriberSet<T> subscribers)
+    {
+        // The dictionary keeps the buckets of its largest size until it is cleared, and clearing an empty one does nothing.
+        if (_count == 1 && _hasGrown)
+            _subscriberSets.Clear();
+        else
+            _subscriberSets.TryRemove(subscribers.Name, out _);
+        Count(subscribers, -1);
     }
 
     private void Count(SubscriberSet<T> subscribers, int change)
     {
         Volatile.Write(ref _count, _count + change);
         CountBytes(change * (Subscriptions.EntryBytes + subscribers.Name.Length));
-
-        // The dictionary keeps the buckets of its largest size until it is cleared.
-        _hasGrown |= _count > RetainedNamesMax;
-        if (_count > 0 || !_hasGrown)
-            return;
-        _subscriberSets.Clear();
-        _hasGrown = false;
+        _hasGrown = _count > RetainedNamesMax || (_hasGrown && _count > 0);
     }
 
     private void CountMembers(int change)

@@ -26,7 +26,7 @@ internal enum ReadOutcome : byte
     /// <summary>The read has exceeded its budget, and must be routed to the next <see cref="ExecutionTier"/>.</summary>
     Escalate,
 
-    /// <summary>The read has made progress, which is recorded in its arguments, and must be executed again.</summary>
+    /// <summary>The read has recorded its progress in its arguments, or has learned how much memory it needs, and must run again.</summary>
     Restart,
 
     /// <summary>The slot is changing its owner, so the read must wait and start over.</summary>
@@ -475,10 +475,14 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Reads a bounded part of the change log from disk.</summary>
     private ReadOutcome ReadChangeLog()
     {
-        var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
-        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, _gateway.ClientMemory.Limit / 4 * 3);
-        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, replyBytesMax);
+        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, _gateway.ClientMemory.Limit / 2);
+        var log = new ChangeLog(_gateway.View.State, _gateway.Log, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
+        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies);
+        _memory.NeededBytes = log.NeededBytes;
+        if (log.NeededBytes > 0)
+            return ReadOutcome.Restart;
         _requests.Rewritten = rest ?? _requests.Rewritten;
+        var blocking = _context.Client.Blocking;
         if (log.IsAwaitingDisk && !blocking.MayRetry)
             return ReadOutcome.DiskBehind;
         if (log.IsAwaitingDisk)

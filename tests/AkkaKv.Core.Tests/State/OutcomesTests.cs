@@ -122,7 +122,7 @@ public sealed class OutcomesTests
     public void Reader_that_found_nothing_after_the_id_0_notices_a_later_gap()
     {
         var disk = new ListLog([_log.NextEntry(default)]);
-        Assert.Null(new ChangeLog(_log.State, disk).Find("0"u8, StreamId.Zero, StreamId.Max, 1, out var seen));
+        Assert.Null(disk.OpenChanges(_log.State).Find("0"u8, StreamId.Zero, StreamId.Max, 1, out var seen));
 
         _log.State.Outcomes.Cut();
         _log.Do("SET", "moved", "1");

@@ -286,6 +286,22 @@ public sealed class ReservationTests : IDisposable
     }
 
     [Fact]
+    public async Task Readers_of_the_change_stream_wait_for_the_memory_of_a_change_and_are_refused_if_it_cannot_fit()
+    {
+        var writer = Fixture.Connect();
+        writer.Require("SET", "k", Value);
+        var readers = Enumerable.Range(0, 20).Select(_ => Fixture.Connect()).ToList();
+
+        var replies = await Task.WhenAll(readers.Select(static reader => OnThread(() => reader.Do("XRANGE", "akkakv:changes", "-", "+"))));
+        Assert.All(replies, static reply => Assert.EndsWith("key, k]]]", reply, StringComparison.Ordinal));
+
+        writer.Require(["DEL", .. Enumerable.Repeat("k", 130_000)]);
+        var last = writer.Request("XRANGE", "akkakv:changes", "-", "+", "COUNT", "1").Items[0].Items[0].Text;
+        AssertOutOfMemory(writer.Do("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", last));
+        writer.Run("PING => PONG");
+    }
+
+    [Fact]
     public void Subscriptions_that_fill_the_memory_leave_room_for_connections_and_short_commands()
     {
         var (subscriber, reply) = (Fixture.Connect(), "");

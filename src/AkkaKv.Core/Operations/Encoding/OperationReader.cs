@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Resp;
 
@@ -43,6 +44,9 @@ internal sealed class OperationReader
     }
 
     internal OperationReader(OperationSet supported) => _supported = supported;
+
+    /// <summary>Decides by their size whether the ranges of a long command may be allocated. If not, the command is not read.</summary>
+    public Func<long, bool>? MayAllocate { get; init; }
 
     /// <summary>Returns the commands to submit again after only the first <paramref name="count"/> were executed.</summary>
     /// <param name="commands">The submitted commands, which are valid.</param>
@@ -108,6 +112,8 @@ internal sealed class OperationReader
         if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.UploadedValueBytesMax))
             return false;
         if (!Varint.TryRead(ref rest, out var count) || count > (ulong)Math.Min(rest.Length, Limits.ArgumentsMax)) return false;
+        if (count > RangesRetained && MayAllocate?.Invoke((long)count * Unsafe.SizeOf<ArgumentRange>()) == false) return false;
+
         // Only the frame keeps the ranges of a long command, which can take megabytes.
         var ranges = count < (ulong)_ranges.Length ? _ranges : new ArgumentRange[count + 1];
         if (ranges.Length <= RangesRetained) _ranges = ranges;

@@ -1,10 +1,8 @@
-using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -19,7 +17,9 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <remarks>May be used on any thread that is allowed to read files.</remarks>
 /// <param name="state">This server's state.</param>
 /// <param name="log">This server's log.</param>
-internal sealed class ChangeLog(KeyValueState state, ILogView log)
+/// <param name="replyBytesMax">The reply size limit. A change that would exceed it is written without its request.</param>
+/// <param name="allowance">The memory for the log's entries and for the reply.</param>
+internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyBytesMax, ReadAllowance allowance)
 {
     public const string UnsupportedRead =
         "ERR akkakv:changes can be read only with XRANGE, or with XREAD as its only stream, and not in a script or transaction";
@@ -38,8 +38,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <inheritdoc cref="CommandPosition.EndOfEntry"/>
     private const ulong EndOfEntry = CommandPosition.EndOfEntry;
 
-    private readonly OperationReader _reader = new();
-    private readonly OperationReader _queuedReader = new();
+    private readonly OperationReader _reader = new() { MayAllocate = allowance.Fits };
+    private readonly OperationReader _queuedReader = new() { MayAllocate = allowance.Fits };
+    private readonly ChangeWriter _writer = new(replyBytesMax);
     private readonly List<ChangeRecord> _found = [];
     private readonly ChangeIds _ids = new(state);
 
@@ -108,7 +109,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
                 return null;
             }
 
-            var entries = log.Read(next, ChunkBytes);
+            var (usedBytes, found) = (allowance.UsedBytes, _found.Count);
+            var entries = allowance.Read(log, next, ChunkBytes);
+            if (allowance.IsExceeded) return null;
             if (entries.Count == 0) return IsRetained(next) ? RetryLater() : _found.Count > 0 ? null : CompactedError();
             foreach (var entry in entries)
             {
@@ -119,6 +122,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
                 scannedBytes += entry.EncodedLength;
                 next = entry.Index.Next;
             }
+
+            // Only a change keeps its entry.
+            if (_found.Count == found) allowance.UsedBytes = usedBytes;
         }
 
         return null;
@@ -131,6 +137,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// False if the search reached its scan limit without a result. It then continues after other clients have been served.
     /// </summary>
     public bool IsAtEnd { get; private set; } = true;
+
+    /// <summary>The allowance with which the read must be repeated, because not even one change has fit; otherwise 0.</summary>
+    public long NeededBytes => _found.Count == 0 && allowance.IsExceeded ? allowance.NeededBytes + ChunkBytes : 0;
 
     /// <summary>True if the next change has been applied but is not yet readable from this server's disk.</summary>
     public bool IsAwaitingDisk { get; private set; }
@@ -146,15 +155,18 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         _ids.ToId(new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0));
 
     /// <summary>Writes the collected changes.</summary>
-    /// <param name="reply">The reply to write to.</param>
-    /// <param name="replyBytesMax">The reply size limit. A change that would exceed it is written without its request.</param>
-    internal void WriteTo(ReplyWriter reply, int replyBytesMax)
+    internal void WriteTo(ReplyWriter reply)
     {
         reply.Array(_found.Count);
-        foreach (var found in _found) Write(reply, found, replyBytesMax);
+        foreach (var found in _found)
+        {
+            reply.Array(2);
+            reply.WriteId(_ids.ToId(found.Id));
+            _writer.Write(reply, found.Command.Span, found.Timestamp);
+        }
     }
 
-    private bool IsEnough(long countMax) => _found.Count >= countMax || _bytes >= ReplyBytesTarget;
+    private bool IsEnough(long countMax) => _found.Count >= countMax || _bytes >= ReplyBytesTarget || allowance.IsExceeded;
 
     /// <summary>Returns true if the entry has not been compacted. An entry can be applied shortly before it reaches the disk.</summary>
     private bool IsRetained(LogIndex index) => log.First is not { } first || index >= first;
@@ -199,11 +211,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var payload = KeyValueState.RequestsOf(entry);
         var remaining = payload.Span;
         var number = 0;
-        while (!remaining.IsEmpty)
+        while (!remaining.IsEmpty && !IsEnough(countMax))
         {
             Invariant.Holds(RequestCodec.TryRead(ref remaining, out var request));
             var commands = request.Commands;
-            while (!commands.IsEmpty)
+            while (!commands.IsEmpty && !IsEnough(countMax))
             {
                 var upload = CollectNext(entry, payload, ref commands, ref number, ref noOps, after, last, countMax);
                 if (upload is not { } manifest) continue;
@@ -213,7 +225,8 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
                     continue;
                 }
 
-                if (LoggedUpload.Read(log, request.SessionId, manifest, entry.Index) is not { } uploaded) return false;
+                if (LoggedUpload.Read(log, allowance, request.SessionId, manifest, entry.Index) is not { } uploaded)
+                    return allowance.IsExceeded;
                 ReadOnlySpan<byte> command = uploaded;
                 CollectNext(entry, uploaded, ref command, ref number, ref noOps, after, last, countMax);
             }
@@ -238,82 +251,29 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
     {
         var begin = commands;
-        Invariant.Holds(_reader.TryRead(ref commands, out var command));
-        Collect(entry, payload, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
+        Invariant.Holds(_reader.TryRead(ref commands, out var command) || allowance.IsExceeded);
+        if (allowance.IsExceeded) return null;
+        Collect(entry, payload, command, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
         if (command.Operation is UploadCommit) return UploadCommit.ManifestOf(command.Arguments);
         if (command.Operation.InnerNumbersOf(command.Arguments) == 0) return null;
         for (var queued = command.Operation.InnerCommandsOf(command.Arguments, _queuedReader); queued.MoveNext();)
-            Collect(entry, payload, queued.Encoded, ref number, ref noOps, after, last, countMax);
+            Collect(entry, payload, queued.Current, queued.Encoded, ref number, ref noOps, after, last, countMax);
         return null;
     }
 
     private void Collect(
-        Entry entry, ReadOnlyMemory<byte> payload, scoped ReadOnlySpan<byte> command, ref int number,
+        Entry entry, ReadOnlyMemory<byte> payload, scoped in OperationFrame decoded, scoped ReadOnlySpan<byte> command, ref int number,
         scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
     {
         var id = new StreamId((ulong)entry.Index.Value, (ulong)number++);
         while (!noOps.IsEmpty && noOps[0].End < number) noOps = noOps[1..];
         var isNoOp = !noOps.IsEmpty && noOps[0].Begin < number;
         if (isNoOp || id <= after || id > last || IsEnough(countMax)) return;
+        if (!allowance.TryUse(_writer.MemoryOf(decoded, command.Length))) return;
         var offset = (int)Unsafe.ByteOffset(ref MemoryMarshal.GetReference(payload.Span), ref MemoryMarshal.GetReference(command));
         _found.Add(new ChangeRecord(id, entry.Timestamp, payload.Slice(offset, command.Length)));
         _bytes += command.Length;
     }
-
-    private void Write(ReplyWriter reply, ChangeRecord found, int replyBytesMax)
-    {
-        var bytes = found.Command.Span;
-        Invariant.Holds(_reader.TryRead(ref bytes, out var command));
-        var operation = command.Operation;
-        var arguments = command.Arguments;
-        var keySpec = operation.Keys;
-        var (first, last, target) = (keySpec.FirstIn(arguments), keySpec.LastIn(arguments), keySpec.DestinationIn(arguments));
-        var keys = (first == 0 || last < first ? 0 : ((last - first) / keySpec.Step) + 1) + (target > 0 ? 1 : 0);
-        var hasRequest = !operation.Is(CommandFlags.Internal | CommandFlags.Composed) && 2L * found.Command.Length < replyBytesMax;
-        reply.Array(2);
-        reply.WriteId(_ids.ToId(found.Id));
-        reply.Array(2 * (3 + keys + (hasRequest ? 1 : 0)));
-        WriteField(reply, "command"u8, NameOf(operation));
-        WriteField(reply, "database"u8, command.Database);
-        WriteField(reply, "time"u8, found.Timestamp);
-        for (var (i, key) = (first, 1); key <= keys; i += keySpec.Step, key++)
-        {
-            if (key == 1) reply.Bulk("key"u8);
-            else reply.Bulk(string.Create(CultureInfo.InvariantCulture, $"key{key}"));
-            reply.Bulk(arguments[key == keys && target > 0 ? target : i]);
-        }
-
-        if (!hasRequest) return;
-        reply.Bulk("request"u8);
-        reply.Bulk(RequestOf(operation, arguments));
-    }
-
-    private static string NameOf(Operation operation) => operation switch
-    {
-        ExpireIfUnchanged => "expired",
-        EvictIfUnchanged => "evicted",
-        Transaction => "exec",
-        _ => operation.Name,
-    };
-
-    /// <summary>Encodes the command as a RESP request.</summary>
-    private static ReadOnlySpan<byte> RequestOf(Operation operation, RequestArguments arguments)
-    {
-        var request = new ArrayBufferWriter<byte>();
-        RequestWriter.Begin(request, arguments.Count);
-        RequestWriter.Argument(request, System.Text.Encoding.ASCII.GetBytes(operation.Name.Split('|')[0].ToUpperInvariant()));
-        for (var i = 1; i < arguments.Count; i++) RequestWriter.Argument(request, arguments[i]);
-        return request.WrittenSpan;
-    }
-
-    private static void WriteField(ReplyWriter reply, ReadOnlySpan<byte> name, string value)
-    {
-        reply.Bulk(name);
-        reply.Bulk(value);
-    }
-
-    private static void WriteField(ReplyWriter reply, ReadOnlySpan<byte> name, long value) =>
-        WriteField(reply, name, value.ToString(CultureInfo.InvariantCulture));
 
     private readonly record struct ChangeRecord(StreamId Id, long Timestamp, ReadOnlyMemory<byte> Command);
 }
@@ -325,7 +285,6 @@ internal interface IChangeLogCommand
     /// <param name="arguments">The request.</param>
     /// <param name="log">The change log.</param>
     /// <param name="reply">The reply to write to.</param>
-    /// <param name="replyBytesMax">The reply size limit.</param>
     /// <returns>The request to continue with if nothing has been found yet, otherwise null.</returns>
-    OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax);
+    OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply);
 }

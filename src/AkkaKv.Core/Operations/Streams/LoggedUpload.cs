@@ -8,13 +8,14 @@ internal static class LoggedUpload
     /// <summary>The longest command that is reassembled. Each reader of the change stream needs its own copy.</summary>
     public const int BytesMax = Limits.EntryBytesMax;
 
-    /// <summary>Returns the command; null if it is too long, or if the log no longer has all of its chunks.</summary>
+    /// <summary>Returns the command; null if it is too long, exceeds the allowance, or the log no longer has all of its chunks.</summary>
     /// <param name="commit">The entry that executed the upload.</param>
-    public static byte[]? Read(ILogView log, long session, in UploadManifest upload, LogIndex commit)
+    public static byte[]? Read(ILogView log, ReadAllowance allowance, long session, in UploadManifest upload, LogIndex commit)
     {
-        if (upload.Length > BytesMax || log.First is not { } first) return null;
-        var (command, reader) = (new byte[upload.Length], new OperationReader());
-        for (var next = LogIndex.Max(upload.From, first); next < commit && log.Read(next, Limits.EntryBytesTarget) is [_, ..] entries;)
+        if (upload.Length > BytesMax || log.First is not { } first || !allowance.TryUse(upload.Length)) return null;
+        var (command, reader) = (new byte[upload.Length], new OperationReader { MayAllocate = allowance.Fits });
+        var (next, usedBytes) = (LogIndex.Max(upload.From, first), allowance.UsedBytes);
+        while (next < commit && allowance.Read(log, next, Limits.EntryBytesTarget) is [_, ..] entries)
         {
             foreach (var entry in entries)
             {
@@ -27,8 +28,10 @@ internal static class LoggedUpload
                         UploadChunk.CopyTo(chunk.Arguments, upload.Id, command);
                 }
             }
+
+            allowance.UsedBytes = usedBytes;
         }
 
-        return Crc32C.Compute(command) == upload.Checksum ? command : null;
+        return !allowance.IsExceeded && Crc32C.Compute(command) == upload.Checksum ? command : null;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class XInfoStream() : Operation(
     }
 
     /// <summary>Describes the change log. The reply has no length, because changes are not counted.</summary>
-    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply)
     {
         reply.Map(3);
         reply.WriteField("last-generated-id"u8, log.LastId);

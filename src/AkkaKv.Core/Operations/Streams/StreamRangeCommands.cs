@@ -8,13 +8,13 @@ internal sealed class XRange()
     : StreamRangeOperation(315, "XRANGE key start end", "Returns the entries between two ids.", isReverse: false),
     IChangeLogCommand
 {
-    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply)
     {
         IdRange.Read(arguments[2], arguments[3], out var range);
         var countMax = arguments.Count > 4 && RespNumber.TryParse(arguments[arguments.Count - 1], out var count) ? count : long.MaxValue;
         var after = range.First == StreamId.Zero ? range.First : range.First.Previous;
         if (log.Find(arguments[2], after, range.Last, countMax, out after) is { } error) reply.Error(error);
-        else log.WriteTo(reply, replyBytesMax);
+        else log.WriteTo(reply);
         if (log.IsAtEnd) return null;
         return OwnedArguments.CopyReplacing(arguments, 2, log.Next(after).Format(stackalloc byte[StreamId.TextMax]));
     }

@@ -69,7 +69,7 @@ internal sealed class XRead() : Operation(
         return resolved;
     }
 
-    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply)
     {
         var options = StreamReadOptions.Of(arguments, isGroupRead: false);
         if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.BeforeLastId;
@@ -90,7 +90,7 @@ internal sealed class XRead() : Operation(
         reply.Table(1);
         reply.Row();
         reply.Bulk(ChangeLog.Name);
-        log.WriteTo(reply, replyBytesMax);
+        log.WriteTo(reply);
         return null;
     }
 
