@@ -115,7 +115,9 @@ public sealed class SlotMoveTests : IDisposable
     public void End_of_a_move_that_exceeds_the_memory_of_a_command_releases_the_staged_records()
     {
         Restart(MoveLimits.Default);
-        for (var i = 0; i < 2000; i++) _shards[0].Do("SET", $"{{a}}{i}", new string('v', 1000 + (i % 4 * 2000)), "EX", "100000");
+        var keys = Enumerable.Range(0, 2000).Select(static i => $"{{a}}{i}").ToList();
+        foreach (var (i, key) in keys.Index())
+            _shards[0].Do("SET", key, new string('v', i % 100 == 0 ? 100_000 : 1000 + (i % 4 * 2000)), "EX", $"{100_000 + (i * 7 % 900)}");
         Fill();
         var (contents, target) = (_shards.Contents(), _shards[1]);
         Move();
@@ -132,6 +134,8 @@ public sealed class SlotMoveTests : IDisposable
         viewed.AddMetadata(snapshot);
         while (snapshot.TryNext(out var items)) viewed.AddItems(snapshot.Database, items.Span);
         Assert.Null(digest.FindDifference(viewed));
+        target.LimitMemory(long.MaxValue);
+        Assert.All(keys, key => Assert.Equal("1", target.Do("DEL", key)));
     }
 
     [Fact]

@@ -240,13 +240,13 @@ internal sealed class Databases
                 table.PartitionAt(partition)?.CopyTo(items, ItemAccess.View);
                 foreach (var item in items)
                 {
+                    // An object has one position in an expiry index, so the staged table must not change while it shares an object.
                     var address = item.Location.Address;
-                    var isReleased = releasesSlabs && !address.IsObject;
-                    if (isReleased) table.Unlink(item);
+                    if (releasesSlabs) table.Unlink(item);
                     Open(number).Put(null, item);
 
                     // Only views read a staging area, and they have got a copy.
-                    if (isReleased) table.Heap.Free(address);
+                    if (releasesSlabs) table.Heap.Free(address);
                 }
 
                 if (releasesSlabs) table.Heap.Compact(table, long.MaxValue, hasHolds: false);
