@@ -28,10 +28,10 @@ internal sealed class RecordBuffer
     public long MemoryBytes { get; private set; }
 
     /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
-    /// <param name="commandBytes">The memory of a command, which is half of its share of the heap.</param>
+    /// <param name="freeBytes">The memory for the rest of a long record, and for its copies.</param>
     /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
     /// <returns>The reason why the record is invalid; otherwise null.</returns>
-    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, long commandBytes, out ReadOnlySpan<byte> record)
+    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, long freeBytes, out ReadOnlySpan<byte> record)
     {
         record = default;
         Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
@@ -40,11 +40,12 @@ internal sealed class RecordBuffer
         var length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
         if (length == 0 || length > RecordFormat.RecordBytesMaxAt(rules)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
-        if (missing > chunk.Length) return Hold(ref chunk);
 
-        // The joined record takes one half of the share, and building a collection or running a command the other. A string needs no more.
-        if (length > Limits.EntryBytesTarget && length / (IsString() ? 2 : 1) > commandBytes)
+        // The parts are joined, and building a collection or running a command takes another copy.
+        var neededBytes = Math.Max(0, missing - chunk.Length) + (length * (MayBeString(chunk) ? 1L : 2L));
+        if (length > Limits.EntryBytesTarget && neededBytes > freeBytes)
             return $"a value of {length} bytes needs more memory than the servers have left beside their data; give them a larger heap";
+        if (missing > chunk.Length) return Hold(ref chunk);
 
         record = (IsEmpty ? chunk[..missing] : Join(chunk[..missing]))[prefix.Length..];
         chunk = chunk[missing..];
@@ -70,11 +71,11 @@ internal sealed class RecordBuffer
 
     public byte[][] ToArray() => [.. _parts];
 
-    private bool IsString()
+    private bool MayBeString(scoped ReadOnlySpan<byte> chunk)
     {
         Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 3];
-        return CopyTo(head, default) == head.Length
-            && head is [.., (byte)RecordKind.Item, <= Databases.ScriptDatabase, (byte)ItemType.String];
+        return CopyTo(head, chunk) < head.Length
+            || head is [.., (byte)RecordKind.Item, <= Databases.ScriptDatabase, (byte)ItemType.String];
     }
 
     private string? Hold(scoped ref ReadOnlySpan<byte> chunk)

@@ -7,9 +7,10 @@ namespace AkkaKv.Core.State;
 /// <param name="CommandBytes">The memory for the command's new data, undo records, temporaries and reply.</param>
 /// <param name="EditedStringBytes">The length of a string that it may change in place, which may take a copy of that string.</param>
 /// <param name="GrowthBytes">The bytes by which it may grow the data.</param>
-internal readonly record struct MemoryAllowance(long CommandBytes, long EditedStringBytes, long GrowthBytes)
+/// <param name="StagedCopyBytes">The memory for the copies that turn a long staged record into an item.</param>
+internal readonly record struct MemoryAllowance(long CommandBytes, long EditedStringBytes, long GrowthBytes, long StagedCopyBytes)
 {
-    public static MemoryAllowance Unlimited => new(long.MaxValue, long.MaxValue, long.MaxValue);
+    public static MemoryAllowance Unlimited => new(long.MaxValue, long.MaxValue, long.MaxValue, long.MaxValue);
 
     /// <param name="dataBytes">The size of the data before the command.</param>
     /// <param name="uploadBytes">The part of it that uploads take.</param>
@@ -24,6 +25,8 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
 
         // A restore may reach any size that the store of its backup can have had.
         var dataBytesMax = operation.Is(CommandFlags.Staging) ? heap.CeilingBytes : heap.HardBytes;
-        return new MemoryAllowance(bytes, Math.Max(bytes, heap.CopiedStringBytes), Math.Max(0, dataBytesMax - dataBytes));
+        return new MemoryAllowance(
+            bytes, Math.Max(bytes, heap.CopiedStringBytes), Math.Max(0, dataBytesMax - dataBytes),
+            heap.DataBytes + heap.CopiedStringBytes - dataBytes);
     }
 }

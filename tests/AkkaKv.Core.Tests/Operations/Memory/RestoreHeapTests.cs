@@ -18,13 +18,16 @@ public sealed class RestoreHeapTests
     [InlineData("SADD key", 2)]
     [InlineData("ZADD key 1", 2)]
     [InlineData("XADD key 1-1 field", 2)]
-    public void Long_value_is_restored_only_if_its_copies_fit_into_the_share_of_a_command(string command, int copies)
+    public void Long_value_is_restored_only_if_its_copies_fit(string command, int copies)
     {
         var restore = RestoreOf(command);
-        LimitShare(copies * ValueBytes * 9 / 10);
-        Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", restore.RunOn(_target), StringComparison.Ordinal);
+        LimitMemory((copies + 1) * ValueBytes * 9 / 10);
+        _target.Do(restore.Begin);
+        var refusal = Enumerable.Range(0, 2).Select(chunk => _target.Do(restore.Append(chunk * ChunkBytes, ChunkBytes)))
+            .First(static reply => reply.StartsWith('-'));
+        Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", refusal, StringComparison.Ordinal);
 
-        LimitShare(copies * ValueBytes * 11 / 10);
+        LimitMemory((copies + 1) * ValueBytes * 11 / 10);
         var last = (restore.Records.Length - 1) / ChunkBytes * ChunkBytes;
         var chunks = Enumerable.Range(0, (last / ChunkBytes) + 1).Select(chunk => restore.Append(chunk * ChunkBytes, ChunkBytes)).ToList();
         var probe = new HeapProbe();
@@ -36,7 +39,7 @@ public sealed class RestoreHeapTests
         Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
     }
 
-    private void LimitShare(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { CommandBytes = bytes / 2 };
+    private void LimitMemory(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { StagedCopyBytes = bytes };
 
     private static TestRestore RestoreOf(string command)
     {
