@@ -344,6 +344,8 @@ internal sealed class KeyValueActor : ReplicationShell
         _schedule.OnStarted();
         var view = replica.State.OpenView();
         view.IsOwnSnapshot = true;
+        if (replica.AwaitsNextSnapshot)
+            Log.Warning("Large changes have interrupted the last snapshots, so writes wait until this one is written");
         _snapshots!.TakeAsync(view, replica.Status.ClusterId).PipeTo(
             Self,
             success: taken => new SnapshotTaken(taken.Position, taken.Length),

@@ -22,9 +22,6 @@ internal sealed class HeapTable
     private readonly long[] _used = new long[Enum.GetValues<HeapShare>().Length];
     private readonly long _partBytes;
 
-    /// <summary>The bytes that old versions have borrowed from the share for clients.</summary>
-    private long _lentBytes;
-
     /// <summary>Creates the table of a heap without a limit.</summary>
     public HeapTable()
         : this(UnlimitedBytes, maxMemory: 0)
@@ -46,9 +43,8 @@ internal sealed class HeapTable
 
     public HeapLimit Limit { get; }
 
-    /// <summary>What old versions could still borrow from the clients: what those do not use, up to half of their share in all.</summary>
-    public long SpareClientBytes =>
-        Math.Max(0, Math.Min(LeftOf(HeapShare.Clients), (LimitOf(HeapShare.Clients) - Volatile.Read(ref _lentBytes)) / 2));
+    /// <summary>What old versions may borrow: up to half of the share for clients, while no client needs it.</summary>
+    public long SpareClientBytes => Math.Max(0, Math.Min(LeftOf(HeapShare.Clients), LimitOf(HeapShare.Clients) / 2));
 
     /// <summary>
     /// Set by the host, and called before much is allocated. It may pause the caller to collect garbage, for which no share has room.
@@ -68,14 +64,12 @@ internal sealed class HeapTable
     public long LimitOf(HeapShare share, long dataBytes)
     {
         var unused = Math.Max(0, Limit.DataBytes - dataBytes);
-        var clients = (6 * _partBytes) + (unused / 4);
-        var lent = Math.Min(Volatile.Read(ref _lentBytes), clients / 2);
         return share switch
         {
             HeapShare.Data => Limit.DataBytes,
             HeapShare.Command => 2 * Limit.CommandBytesBeside(dataBytes), // 8 parts, and half of what is unused.
-            HeapShare.Clients => clients - lent,
-            HeapShare.OldVersions => (3 * _partBytes) + (unused / 8) + lent,
+            HeapShare.Clients => (6 * _partBytes) + (unused / 4),
+            HeapShare.OldVersions => (3 * _partBytes) + (unused / 8),
             HeapShare.Log => (2 * _partBytes) + (unused / 16),
             HeapShare.Indexing => _partBytes + (unused / 16),
             _ => throw new ArgumentOutOfRangeException(nameof(share)),
@@ -86,16 +80,6 @@ internal sealed class HeapTable
 
     /// <summary>Returns what is left of a share; negative if it is exceeded.</summary>
     public long LeftOf(HeapShare share) => LimitOf(share) - UsedOf(share);
-
-    /// <summary>
-    /// Borrows from the clients what old versions need beyond their share, as far as possible, and returns what they no longer need. One
-    /// long string may exceed that share. For the replica's thread.
-    /// </summary>
-    public void BorrowForOldVersions()
-    {
-        var bytes = Math.Min(-LeftOf(HeapShare.OldVersions), SpareClientBytes);
-        Volatile.Write(ref _lentBytes, Math.Max(0, _lentBytes + bytes));
-    }
 
     /// <summary>Counts memory in a share, even beyond its limit. A negative amount releases memory.</summary>
     public void Add(HeapShare share, long bytes) => Interlocked.Add(ref _used[(int)share], bytes);

@@ -178,6 +178,9 @@ internal sealed class Replica : IReplicaView
     /// </summary>
     public bool MustFlushAgain => !HasStopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeWork;
 
+    /// <inheritdoc cref="ViewGuard.AwaitsNextSnapshot"/>
+    public bool AwaitsNextSnapshot => _applier.AwaitsNextSnapshot;
+
     /// <summary>Whether <see cref="Effect.ExecuteLargeWork"/> is in progress. The host then opens no view and moves no items.</summary>
     public bool IsExecutingLargeWork => _applier.IsBusy;
 

@@ -62,48 +62,30 @@ public sealed class ViewGuardTests
     }
 
     [Fact]
-    public void Backup_keeps_a_long_string_in_memory_that_it_takes_from_the_share_of_clients()
+    public void Backup_keeps_a_long_string_in_the_memory_of_clients_until_they_need_it()
     {
-        var clients = _heap.LimitOf(HeapShare.Clients);
         _heap.Report(HeapShare.Clients, 0);
         Do("SETRANGE", "bitmap", $"{ShareBytes * 3 / 2}", "v");
         using var view = _log.State.OpenView();
 
         Do("SETBIT", "bitmap", "1", "1");
         Assert.False(view.IsAbandoned);
-        Assert.Equal(Used, _heap.LimitOf(HeapShare.OldVersions));
-        Assert.InRange(_heap.LimitOf(HeapShare.Clients) + Used - clients, ShareBytes - 10, ShareBytes);
 
-        view.Dispose();
+        _heap.Report(HeapShare.Clients, _heap.LimitOf(HeapShare.Clients));
         _guard.Check(_log.State);
-        Assert.Equal(clients, _heap.LimitOf(HeapShare.Clients));
-    }
-
-    [Theory]
-    [InlineData(0, 2.1)]
-    [InlineData(1.6, 1.5)]
-    public void Backup_borrows_at_most_half_of_the_share_of_clients_and_nothing_that_they_use(double clientShares, double valueShares)
-    {
-        var clients = _heap.LimitOf(HeapShare.Clients);
-        _heap.Report(HeapShare.Clients, (long)(clientShares * ShareBytes));
-        Do("SETRANGE", "bitmap", $"{(int)(valueShares * ShareBytes)}", "v");
-        using var view = _log.State.OpenView();
-
-        Do("SETBIT", "bitmap", "1", "1");
-
-        Assert.Equal((true, clients), (view.IsAbandoned, _heap.LimitOf(HeapShare.Clients)));
+        Assert.True(view.IsAbandoned);
     }
 
     [Fact]
     public void Applying_waits_for_all_of_a_snapshot_after_entries_have_abandoned_two()
     {
         Do("SETRANGE", "bitmap", $"{4 * ShareBytes}", "v");
-        foreach (var expected in new[] { 0, 0, 1, 2 })
+        foreach (var expected in new[] { 0, 0, 2, 2 })
         {
             using var interrupted = OpenSnapshot();
             _guard.Check(_log.State);
             var waited = 0;
-            for (; _guard.WaitsUntil is not null; waited++, _guard.Check(_log.State)) _clock.Now += ViewGuard.PatienceMin;
+            for (; _guard.WaitsUntil is not null; waited++, _guard.Check(_log.State)) _clock.Now += ViewGuard.AwaitedTimeMax / 2;
             Do("SETBIT", "bitmap", "1", $"{_log.State.AppliedIndex.Value % 2}");
             Assert.Equal((expected, true), (waited, interrupted.IsAbandoned));
         }

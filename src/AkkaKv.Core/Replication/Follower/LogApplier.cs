@@ -42,6 +42,9 @@ internal sealed class LogApplier(
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
 
+    /// <inheritdoc cref="ViewGuard.AwaitsNextSnapshot"/>
+    public bool AwaitsNextSnapshot => _views.AwaitsNextSnapshot;
+
     private Instant? WaitsForMemoryUntil => _views.WaitsUntil ?? _clients.WaitsUntil;
 
     /// <summary>Replaces the state with a new or a loaded one.</summary>

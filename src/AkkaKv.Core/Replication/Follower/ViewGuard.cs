@@ -13,6 +13,9 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     /// <summary>How long applying waits at a time before it gives up a snapshot. It is well below the timeout of a request.</summary>
     public static readonly TimeSpan PatienceMin = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long applying waits for all of a snapshot. Only a small heap needs that, whose snapshot takes seconds.</summary>
+    public static readonly TimeSpan AwaitedTimeMax = TimeSpan.FromMinutes(1);
+
     /// <summary>The share divided by this number remains to these readers, however much the queries of search indexes keep.</summary>
     private const int GuaranteedDivisor = 4;
 
@@ -37,8 +40,13 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     /// <summary>While applying must wait for the snapshot, the time of the next check; otherwise null.</summary>
     public Instant? WaitsUntil { get; private set; }
 
-    private bool IsExceeded =>
-        heap.LeftOf(HeapShare.OldVersions) < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
+    /// <summary>True if applying will wait for all of the server's next snapshot.</summary>
+    public bool AwaitsNextSnapshot => _interruptions > InterruptionsMax;
+
+    /// <summary>One long string may exceed the share, so the readers also borrow from the clients.</summary>
+    private long LeftBytes => heap.LeftOf(HeapShare.OldVersions) + heap.SpareClientBytes;
+
+    private bool IsExceeded => LeftBytes < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
 
     /// <summary>Forgets the readers that have ended, and takes over the new ones of a state. An entry may be running meanwhile.</summary>
     public void Collect(KeyValueState state)
@@ -52,7 +60,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         _readers.RemoveAll(static reader => reader.HasEnded);
         while (state.NewReaders.TryDequeue(out var reader))
         {
-            reader.IsAwaited = reader.IsOwnSnapshot && _interruptions > InterruptionsMax;
+            reader.IsAwaited = reader.IsOwnSnapshot && AwaitsNextSnapshot;
             if (reader.IsOwnSnapshot || !reader.HasEnded) _readers.Add(reader);
         }
     }
@@ -64,7 +72,8 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         foreach (var reader in _readers) reader.Measure(state);
         for (Count(); FindObstacle() is { } obstacle; Count())
         {
-            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly && TryWait()) return;
+            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly && TryWait(obstacle.IsAwaited ? AwaitedTimeMax : _patience)) return;
+            if (obstacle.IsOwnSnapshot && _patience < PatienceMax) _patience *= 2;
             if (IsExceeded) Abandon(obstacle, state);
             obstacle.IsAwaited = false;
         }
@@ -73,28 +82,22 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         if (_readers.Count == 0) return;
 
         // The entries until the next check may exceed the share by the memory of a command.
-        var room = (Math.Max(0, heap.LeftOf(HeapShare.OldVersions)) + heap.SpareClientBytes + heap.Limit.CommandBytes) / _readers.Count;
+        var room = (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
         foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + room;
     }
 
-    private void Count()
-    {
-        _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
-        heap.BorrowForOldVersions();
-    }
+    private void Count() => _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
 
     /// <summary>Returns the reader that must advance or fail before the next entry; null if there is none.</summary>
     private OldVersionReader? FindObstacle() => IsExceeded
         ? _readers.MaxBy(static reader => reader.RetainedBytes)
         : _readers.Find(static reader => reader is { IsAwaited: true, HasEnded: false });
 
-    private bool TryWait()
+    private bool TryWait(TimeSpan timeMax)
     {
         var now = clock.Now;
         WaitsUntil = now + PollInterval;
-        if (now - (_waitingSince ??= now) < _patience) return true;
-        if (_patience < PatienceMax) _patience *= 2;
-        return false;
+        return now - (_waitingSince ??= now) < timeMax;
     }
 
     private void Abandon(OldVersionReader reader, KeyValueState state)
@@ -103,6 +106,6 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         reader.Abandon(state.IsMetadataOnly
             ? "this server needs the memory to load another server's snapshot"
             : "the data changes faster than it is read, and its old versions exceed their share of the heap, which is "
-                + $"{heap.LimitOf(HeapShare.OldVersions) >> 20} MiB");
+                + $"{(heap.LimitOf(HeapShare.OldVersions) + heap.SpareClientBytes) >> 20} MiB");
     }
 }
