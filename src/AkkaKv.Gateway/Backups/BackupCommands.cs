@@ -26,7 +26,7 @@ internal static class BackupCommands
     {
         var isNumber = RespNumber.TryParse(arguments[2], out var number);
         if (isNumber && context.Gateway.Backups.Current is { } backup && backup.Number == number)
-            backup.WriteNext(context.Replies);
+            backup.WriteNext(context);
         else
             context.Replies.Error(BackupDownload.ExpiredError);
     }

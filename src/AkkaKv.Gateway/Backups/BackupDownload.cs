@@ -2,8 +2,8 @@ using System.Buffers;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
-using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Backups;
 
@@ -18,10 +18,18 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
 
     /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
     private const int ChunkBytes = 1024 * 1024;
+
+    /// <summary>The length of a reply while the memory for clients is short.</summary>
+    private const int ShortChunkBytes = 64 * 1024;
+
     private const long TimeoutMilliseconds = 30_000;
 
     private readonly Lock _lock = new();
     private readonly ArrayBufferWriter<byte> _chunk = new();
+
+    /// <summary>The part of <see cref="_chunk"/> that has not been sent.</summary>
+    private ReadOnlyMemory<byte> _unsent;
+
     private long _lastRequestedAt = time.GetMilliseconds();
     private PointInTimeView? _view;
     private SnapshotWriter? _writer;
@@ -52,9 +60,10 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
             _rejection = status;
     }
 
-    /// <summary>Replies with the next chunk: an empty one until the view is open, and nil after the last.</summary>
-    public void WriteNext(ReplyWriter reply)
+    /// <summary>Replies with the next chunk: an empty one if none is ready, and nil after the last.</summary>
+    public void WriteNext(CommandContext context)
     {
+        var reply = context.Replies;
         lock (_lock)
         {
             Volatile.Write(ref _lastRequestedAt, time.GetMilliseconds());
@@ -64,14 +73,14 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
                 return;
             }
 
-            _chunk.ResetWrittenCount();
-            FillChunk();
+            if (_unsent.IsEmpty)
+                FillChunk();
             if (_error is not null)
                 reply.Error(_error);
-            else if (_writer is not null && _chunk.WrittenCount == 0)
+            else if (_writer is not null && _unsent.IsEmpty)
                 reply.Null();
             else
-                reply.Bulk(_chunk.WrittenSpan);
+                _unsent = _unsent[Send(context, _unsent.Span)..];
         }
     }
 
@@ -90,13 +99,31 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
             End(ExpiredError);
     }
 
+    /// <summary>Replies with as many bytes as the memory for clients has room for, and returns their number.</summary>
+    private static int Send(CommandContext context, ReadOnlySpan<byte> bytes)
+    {
+        foreach (var length in (ReadOnlySpan<int>)[bytes.Length, Math.Min(bytes.Length, ShortChunkBytes)])
+        {
+            context.Replies.Bulk(bytes[..length]);
+            if (context.Client.Memory.TryHold(context.ReplyMemoryBytes))
+                return length;
+            context.AbandonReply();
+        }
+
+        context.Replies.Bulk(ReadOnlySpan<byte>.Empty);
+        return 0;
+    }
+
     private void FillChunk()
     {
+        _chunk.ResetWrittenCount();
         try
         {
             while (_writer is not null && _writer.WriteNext(_chunk) && _chunk.WrittenCount < ChunkBytes)
             {
             }
+
+            _unsent = _chunk.WrittenMemory;
         }
         catch (InsufficientMemoryException failure)
         {

@@ -42,6 +42,22 @@ public sealed class BackupDownloadTests : GatewayTestBase
         Assert.Equal(default, inProcess.State.OutputLimit);
     }
 
+    [Fact]
+    public void Backup_continues_in_short_chunks_while_other_clients_hold_all_memory()
+    {
+        var (client, memory, reader) = (Fixture.Connect(), Fixture.Context.ClientMemory, new SnapshotReader());
+        client.Run("SETRANGE a 899999 x => 900000", "SETRANGE b 899999 x => 900000", "BACKUP BEGIN => 1");
+        memory.ChangeBuffers(0, memory.Limit / 32 * 31);
+
+        while (NextChunk(client, "1") is { } chunk)
+        {
+            Assert.InRange(chunk.Length, 1, 256 * 1024);
+            reader.Append(chunk);
+        }
+
+        Assert.Equal(900_000, reader.Complete().Find("b"u8)!.Value.Length);
+    }
+
     /// <summary>Polls until the next chunk is available. Returns null after the last chunk.</summary>
     private static byte[]? NextChunk(RawClient client, string number)
     {
