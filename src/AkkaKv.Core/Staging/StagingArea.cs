@@ -63,6 +63,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             // Only a command can be refused, and then needs its parts again.
             var held = Pending.MayBeCommand ? Pending.ToArray() : [];
             if (Pending.Take(ref rest, x.Rules, allowance.StagedCopyBytes, out var record) is { } problem) return problem;
+            if (record.Length > allowance.CommandBytes / 2) databases.Views.AbandonStagedParts();
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
             if (x.Budget.IsRefused)
             {

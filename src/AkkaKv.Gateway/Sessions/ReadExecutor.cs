@@ -475,7 +475,8 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Reads a bounded part of the change log from disk.</summary>
     private ReadOutcome ReadChangeLog()
     {
-        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, _gateway.ClientMemory.Limit / 2);
+        var memory = _gateway.ClientMemory;
+        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, (memory.ReservableBytes - memory.KeptBytes) / 2);
         var log = new ChangeLog(_gateway.View.State, _gateway.Log, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
         var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies);
         _memory.NeededBytes = log.NeededBytes;

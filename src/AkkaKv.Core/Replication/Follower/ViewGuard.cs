@@ -72,8 +72,12 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         foreach (var reader in _readers) reader.Measure(state);
         for (Count(); FindObstacle() is { } obstacle; Count())
         {
-            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly && TryWait(obstacle.IsAwaited ? AwaitedTimeMax : _patience)) return;
-            if (obstacle.IsOwnSnapshot && _patience < PatienceMax) _patience *= 2;
+            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly)
+            {
+                if (TryWait(obstacle.IsAwaited ? AwaitedTimeMax : _patience)) return;
+                if (_patience < PatienceMax) _patience *= 2;
+            }
+
             if (IsExceeded) Abandon(obstacle, state);
             obstacle.IsAwaited = false;
         }

@@ -35,6 +35,13 @@ internal sealed class OpenViews
         }
     }
 
+    /// <summary>Abandons the views that have not read the parts of a long staged record, whose item is about to take their place.</summary>
+    public void AbandonStagedParts()
+    {
+        foreach (var view in _views)
+            if (!view.HasEnded && view.StagedBytes.Length > 0) view.Abandon("a restore or a slot move needs the memory for a long value");
+    }
+
     /// <summary>Returns true if a view may contain the item. That is any item not written after the newest view opened.</summary>
     public bool MayContain(Item item) => Newest is { } view && item.Version <= view.Position.Index;
 }

@@ -25,8 +25,9 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
 
         // A restore may reach any size that the store of its backup can have had.
         var dataBytesMax = operation.Is(CommandFlags.Staging) ? heap.CeilingBytes : heap.HardBytes;
+        var unusedBytes = heap.DataBytes - dataBytes;
         return new MemoryAllowance(
             bytes, Math.Max(bytes, heap.CopiedStringBytes), Math.Max(0, dataBytesMax - dataBytes),
-            heap.DataBytes + heap.CopiedStringBytes - dataBytes);
+            heap.CopiedStringBytes + Math.Min(unusedBytes, unusedBytes / 2));
     }
 }

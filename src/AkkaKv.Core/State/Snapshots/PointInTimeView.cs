@@ -46,7 +46,7 @@ internal sealed class PointInTimeView : OldVersionReader
     public IReadOnlyList<CapturedPart> Parts { get; init; } = [];
 
     /// <summary>The pieces of an incomplete record in the staging area.</summary>
-    public IReadOnlyList<byte[]> StagedBytes { get; set; } = [];
+    public byte[][] StagedBytes { get; set; } = [];
 
     public IReadOnlyList<Upload> Uploads { get; set; } = [];
 
@@ -124,6 +124,7 @@ internal sealed class PointInTimeView : OldVersionReader
     private protected override void Release()
     {
         foreach (var (_, view) in _tables) view.Dispose();
+        Array.Fill(StagedBytes, []);
     }
 
     /// <summary>One short command can delete any number of records, each of which is copied for the view.</summary>

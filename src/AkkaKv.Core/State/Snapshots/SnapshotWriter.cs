@@ -95,7 +95,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 _section = SnapshotSection.Staging;
                 return true;
-            case SnapshotSection.Staging when _pending < view.StagedBytes.Count:
+            case SnapshotSection.Staging when _pending < view.StagedBytes.Length:
                 PutLast(view.StagedBytes[_pending++]);
                 WriteBlock(output, SnapshotBlock.Pending);
                 return true;

@@ -39,6 +39,24 @@ public sealed class RestoreHeapTests
         Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
     }
 
+    [Fact]
+    public void View_does_not_keep_the_parts_of_a_long_value_beside_its_copies()
+    {
+        var restore = RestoreOf("SET key");
+        _target.State.Context.Allowance = MemoryAllowance.Unlimited with { CommandBytes = ValueBytes };
+        _target.Do(restore.Begin);
+        _target.Do(restore.Append(0, ChunkBytes));
+        using var view = _target.State.OpenView();
+        Assert.NotEmpty(view.StagedBytes[0]);
+
+        for (var offset = ChunkBytes; offset < restore.Records.Length; offset += ChunkBytes)
+            _target.RunEvenIfLarge(writer => writer.Add(restore.Append(offset, ChunkBytes)));
+
+        Assert.Equal("1", _target.Do(restore.Commit));
+        Assert.True(view.IsAbandoned);
+        Assert.Empty(view.StagedBytes[0]);
+    }
+
     private void LimitMemory(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { StagedCopyBytes = bytes };
 
     private static TestRestore RestoreOf(string command)
