@@ -28,7 +28,7 @@ internal sealed class RecordBuffer
     public long MemoryBytes { get; private set; }
 
     /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
-    /// <param name="freeBytes">The memory for the rest of a long record, and for its copies.</param>
+    /// <param name="freeBytes">See <see cref="MemoryAllowance.StagedCopyBytes"/>.</param>
     /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
     /// <returns>The reason why the record is invalid; otherwise null.</returns>
     public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, long freeBytes, out ReadOnlySpan<byte> record)
@@ -41,8 +41,9 @@ internal sealed class RecordBuffer
         if (length == 0 || length > RecordFormat.RecordBytesMaxAt(rules)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
 
-        // The parts are joined, and building a collection or running a command takes another copy.
-        var neededBytes = Math.Max(0, missing - chunk.Length) + (length * (MayBeString(chunk) ? 1L : 2L));
+        // The parts are joined, and building a collection or running a command takes another copy. The free memory falls by at least half
+        // of what is still to arrive, so most records that cannot fit are refused at their start.
+        var neededBytes = (Math.Max(0, missing - chunk.Length) / 2) + (length * (MayBeString(chunk) ? 1L : 2L));
         if (length > Limits.EntryBytesTarget && neededBytes > freeBytes)
             return $"a value of {length} bytes needs more memory than the servers have left beside their data; give them a larger heap";
         if (missing > chunk.Length) return Hold(ref chunk);

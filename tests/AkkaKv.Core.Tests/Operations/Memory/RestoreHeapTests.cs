@@ -1,3 +1,5 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 
@@ -21,13 +23,13 @@ public sealed class RestoreHeapTests
     public void Long_value_is_restored_only_if_its_copies_fit(string command, int copies)
     {
         var restore = RestoreOf(command);
-        LimitMemory((copies + 1) * ValueBytes * 9 / 10);
+        LimitMemory((long)((copies + 0.4) * ValueBytes));
         _target.Do(restore.Begin);
         var refusal = Enumerable.Range(0, 2).Select(chunk => _target.Do(restore.Append(chunk * ChunkBytes, ChunkBytes)))
             .First(static reply => reply.StartsWith('-'));
         Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", refusal, StringComparison.Ordinal);
 
-        LimitMemory((copies + 1) * ValueBytes * 11 / 10);
+        LimitMemory((long)((copies + 0.6) * ValueBytes));
         var last = (restore.Records.Length - 1) / ChunkBytes * ChunkBytes;
         var chunks = Enumerable.Range(0, (last / ChunkBytes) + 1).Select(chunk => restore.Append(chunk * ChunkBytes, ChunkBytes)).ToList();
         var probe = new HeapProbe();
@@ -37,6 +39,23 @@ public sealed class RestoreHeapTests
 
         Assert.Equal("1", _target.Do(restore.Commit));
         Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
+    }
+
+    [Theory]
+    [InlineData(0, 143, true)]
+    [InlineData(0, 146, false)]
+    [InlineData(240, 63, true)]
+    [InlineData(240, 65, false)]
+    public void Container_of_512_MiB_restores_the_strings_that_its_heap_can_copy(long otherMiB, int valueMiB, bool fits)
+    {
+        var heap = new HeapTable(400 << 20, 304 << 20).Limit;
+        var append = OperationTable.Find(RandomCommands.ArgumentsOf(["STAGE", "APPEND", "1", "0", "x"]))!;
+        byte[] head = [.. BitConverter.GetBytes(valueMiB << 20), (byte)RecordKind.Item, 0, (byte)ItemType.String];
+        ReadOnlySpan<byte> chunk = head;
+
+        var free = MemoryAllowance.For(append, heap, otherMiB << 20, uploadBytes: 0, largeInputBytes: null).StagedCopyBytes;
+
+        Assert.Equal(fits, new RecordBuffer().Take(ref chunk, Rules.Current, free, out _) is null);
     }
 
     [Fact]
