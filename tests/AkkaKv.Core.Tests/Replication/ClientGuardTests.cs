@@ -1,5 +1,3 @@
-using AkkaKv.Core.Replication;
-
 namespace AkkaKv.Core.Tests.Replication;
 
 public sealed class ClientGuardTests

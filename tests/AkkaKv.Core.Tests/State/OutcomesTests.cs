@@ -1,5 +1,4 @@
 using System.Buffers;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
