@@ -263,6 +263,9 @@ public sealed class MemoryGateTests
     [Fact]
     public void Restore_stops_at_the_hard_limit()
     {
+        // One long value would be refused at its start.
+        _log.Do("DEL", "filler");
+        for (var key = 0; key < 20; key++) _log.Do("SET", $"filler{key}", new string('x', 100_000));
         var restore = TestRestore.Of(_log.State);
         var target = TestLog.AtLevel(FeatureLevel.Current);
         Set(target, Limits(0, dataBytes: 500_000, commandBytes: 100_000));
