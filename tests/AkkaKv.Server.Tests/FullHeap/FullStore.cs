@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using AkkaKv.Core.State;
 
 namespace AkkaKv.Server.Tests.FullHeap;
 
@@ -77,6 +76,15 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
 
         await PadAsync();
         log($"{Items} items of {ballast.Name} and {_padding} of padding take {UsedOf(client) >> 20} MiB");
+    }
+
+    /// <summary>Creates the ballast again if a cache may have evicted it.</summary>
+    public async Task RefillAsync()
+    {
+        if (!isCache) return;
+        await First.ExpectAsync("FLUSHALL", "+OK");
+        (Items, _padding) = (0, 0);
+        await FillAsync(_ballast!);
     }
 
     /// <summary>Adds or removes padding until the data is just below its limit.</summary>
@@ -163,32 +171,18 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
                 () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StepTimeout, Wait.HttpInterval);
         }));
 
-    /// <summary>Returns the digest of a server's backup; null if the backup was cancelled for lack of memory.</summary>
-    public static StateDigest? Backup(ServerUnderTest server)
-    {
-        using var client = server.Connect();
-        var (digest, number) = (new StateDigest(), client.Require("BACKUP", "BEGIN").Text);
-        var reader = new SnapshotReader(loadsItems: false, (database, item) => digest.AddItems(database, [item]));
-        for (var chunk = client.Request("BACKUP", "NEXT", number); !chunk.IsNull; chunk = client.Request("BACKUP", "NEXT", number))
-        {
-            if (chunk.IsError && chunk.Text.StartsWith("OOM", StringComparison.Ordinal)) return null;
-            Assert.False(chunk.IsError, chunk.Text);
-            reader.Append(chunk.Bytes.Span);
-        }
-
-        reader.Complete();
-        return digest;
-    }
-
     /// <summary>Kills all servers and starts them with the same heap. All must have the data that the first had before.</summary>
     public async Task RestartAsync()
     {
+        // Writes of disconnected clients may still wait for their turn.
+        foreach (var server in Servers)
+            await server.Process.EventuallyAsync(() => server.HasMetricAsync("akkakv_pending_requests 0"), "no write waits");
         await (isCache ? PadAsync(freeBytes: 16 * GapBytes) : Task.CompletedTask);
         await First.Process.EventuallyAsync(() => !isCache || IsBelowLimit(), "eviction ends");
-        var expected = await DigestAtRestAsync();
+        var expected = await BackupAtRestAsync();
         foreach (var server in Servers) server.Kill();
         await _cluster!.StartAllAsync(StepTimeout);
-        foreach (var server in Servers) Assert.Null(expected.FindDifference(Backup(server) ?? new StateDigest()));
+        foreach (var server in Servers) expected.AssertSameData(BackupOf(server));
     }
 
     public void AssertNoFaults() => Assert.True(_faults.Count == 0, string.Join('\n', _faults));
@@ -199,6 +193,8 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
 
     private static long LimitOf(RawClient client) => client.Info("memory", "maxmemory");
 
+    private static ServerBackup BackupOf(ServerUnderTest server) => Assert.IsType<ServerBackup>(ServerBackup.TryTake(server));
+
     private static string Shorten(string text) => text[..Math.Min(text.Length, 1200)].ReplaceLineEndings(" ");
 
     private bool IsBelowLimit()
@@ -207,26 +203,23 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         return UsedOf(client) < LimitOf(client);
     }
 
-    /// <summary>
-    /// The state still changes while indexes catch up, whose progress is logged, and while writes of disconnected clients are in flight.
-    /// </summary>
-    private async Task<StateDigest> DigestAtRestAsync()
+    /// <summary>The state still changes while indexes catch up, because their progress is logged.</summary>
+    private async Task<ServerBackup> BackupAtRestAsync()
     {
         using var client = Connect();
         var queries = client.Request("FT._LIST").Items.Select(static index => new[] { "FT.SEARCH", index.Text, "*", "LIMIT", "0", "0" });
         var traffic = new Traffic(queries);
         foreach (var server in Servers) await traffic.SendAsync(server);
 
-        StateDigest? digest = null;
+        ServerBackup? backup = null;
         await First.Process.EventuallyAsync(() => Task.FromResult(IsUnchanged()), "the state rests", StepTimeout, TimeSpan.FromSeconds(2));
-        return digest!;
+        return backup!;
 
         bool IsUnchanged()
         {
-            var earlier = digest;
-            digest = Backup(First);
-            Assert.NotNull(digest);
-            return !LongRun.IsOn || (earlier is not null && earlier.FindDifference(digest) is null);
+            var earlier = backup;
+            backup = BackupOf(First);
+            return !LongRun.IsOn || earlier?.HasSameData(backup) == true;
         }
     }
 

@@ -73,13 +73,14 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
             foreach (var one in cases.Where(one => heap == SmallHeap || !CommandRun.ChangesData(one))) await run.RunAsync(one);
             Assert.True(run.AcceptedBalance >= 0, "Most cases have failed, so they prove nothing.");
             await run.ClearAsync();
+            await store.StepAsync("a refill", store.RefillAsync);
             foreach (var line in Holdings) await HoldAsync(store, line);
         }
 
         foreach (var query in ballast.Queries) await QueryAsync(store, ballast, query);
         await store.StepAsync("a snapshot and a backup beside overwrites", () => BesideOverwritesAsync(store, ballast, async () =>
         {
-            await Task.WhenAll(store.SnapshotAsync(), Task.Run(() => FullStore.Backup(store.First)));
+            await Task.WhenAll(store.SnapshotAsync(), Task.Run(() => ServerBackup.TryTake(store.First)));
         }));
         await store.StepAsync("new data in place of deleted data, beside a snapshot", store.ReplacePaddingAsync);
         if (store.Servers.Count > 1) await store.StepAsync("a follower installs a snapshot", () => InstallAsync(store, ballast));

@@ -131,8 +131,11 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
     public async Task<bool> IsReadyAsync() => await FetchAsync("readyz") is not null;
 
     /// <summary>Returns whether this server believes that it is the leader.</summary>
-    public async Task<bool> IsLeaderAsync() =>
-        await FetchAsync("metrics") is { } metrics && metrics.Contains("\nakkakv_leader 1\n", StringComparison.Ordinal);
+    public Task<bool> IsLeaderAsync() => HasMetricAsync("akkakv_leader 1");
+
+    /// <summary>Returns whether the metrics have this line.</summary>
+    public async Task<bool> HasMetricAsync(string line) =>
+        await FetchAsync("metrics") is { } metrics && metrics.Contains($"\n{line}\n", StringComparison.Ordinal);
 
     public Uri UriOf(string page) => new($"http://{host}:{ports.Http}/{page}");
 

@@ -1,0 +1,61 @@
+using System.Text;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Server.Tests.FullHeap;
+
+/// <summary>A server's backup, held in memory to compare it with another.</summary>
+internal sealed class ServerBackup
+{
+    private const int ListedKeysMax = 10;
+
+    private readonly List<ReadOnlyMemory<byte>> _chunks;
+    private readonly StateDigest _digest = new();
+    private readonly long _index;
+
+    private ServerBackup(List<ReadOnlyMemory<byte>> chunks)
+    {
+        _chunks = chunks;
+        _index = Read((database, item) => _digest.AddItems(database, [item])).AppliedIndex.Value;
+    }
+
+    /// <summary>Returns null if the server has cancelled the backup for lack of memory.</summary>
+    public static ServerBackup? TryTake(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        var number = client.Require("BACKUP", "BEGIN").Text;
+        var chunks = new List<ReadOnlyMemory<byte>>();
+        for (var chunk = client.Request("BACKUP", "NEXT", number); !chunk.IsNull; chunk = client.Request("BACKUP", "NEXT", number))
+        {
+            if (chunk.IsError && chunk.Text.StartsWith("OOM", StringComparison.Ordinal)) return null;
+            Assert.False(chunk.IsError, chunk.Text);
+            chunks.Add(chunk.Bytes.ToArray());
+        }
+
+        return new ServerBackup(chunks);
+    }
+
+    public bool HasSameData(ServerBackup other) => _digest.FindDifference(other._digest) is null;
+
+    /// <summary>A key's version is the log index of its last write, so the message tells a late write from a lost one.</summary>
+    public void AssertSameData(ServerBackup later)
+    {
+        if (_digest.FindDifference(later._digest) is not { } part) return;
+        var (before, after) = (ListKeys(), later.ListKeys());
+        Assert.Fail($"The {part} differ. Only at index {_index}: {string.Join(", ", before.Except(after).Take(ListedKeysMax))}. "
+            + $"Only at index {later._index}: {string.Join(", ", after.Except(before).Take(ListedKeysMax))}.");
+    }
+
+    private List<string> ListKeys()
+    {
+        var keys = new List<string>();
+        Read((database, item) => keys.Add($"{database}/{Encoding.Latin1.GetString(item.Key)} of version {item.Version.Value}"));
+        return keys;
+    }
+
+    private KeyValueState Read(ItemSink onItem)
+    {
+        var reader = new SnapshotReader(loadsItems: false, onItem);
+        foreach (var chunk in _chunks) reader.Append(chunk.Span);
+        return reader.Complete();
+    }
+}
