@@ -38,7 +38,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>Blocks submissions and reads in the replica actor while it is not set.</summary>
     public ManualResetEventSlim Gate { get; } = new(initialState: true);
 
-    /// <summary>Set once a submission is blocked at <see cref="Gate"/>.</summary>
+    /// <summary>Set once a submission or a read is blocked at <see cref="Gate"/>.</summary>
     public ManualResetEventSlim AtGate { get; } = new();
 
     /// <summary>Blocks local multi-key reads on their calling thread while it is not set.</summary>
@@ -266,11 +266,16 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             Apply(0, 0, commands.Count, commands.Take());
         }
 
-        private void OnRequest(ClientRequest request)
+        private void PassGate()
         {
             if (!_replica.Gate.IsSet)
                 _replica.AtGate.Set();
             _replica.Gate.Wait(TimeSpan.FromSeconds(30));
+        }
+
+        private void OnRequest(ClientRequest request)
+        {
+            PassGate();
             if (request.Commands.Length > Limits.EntryBytesTarget && _replica.LargeSubmissions is { } held)
             {
                 held.Add(request);
@@ -321,7 +326,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         private void OnRead(ClientRead read)
         {
-            _replica.Gate.Wait(TimeSpan.FromSeconds(30));
+            PassGate();
             _replica.ReadsReceived++;
             if (_replica.TryHold(read))
                 return;

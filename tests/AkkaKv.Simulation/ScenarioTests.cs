@@ -62,6 +62,8 @@ public sealed class ScenarioTests
             "R23: the data"),
         ["servers do not take turns at eviction's room"] =
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
+        ["withdrawn requests keep waiting"] =
+            (CacheScenarios.WaitingClientsDisconnect, CacheScenarios.Plan with { IsCurrentLevel = true }, "R27: a withdrawn"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
         ["snapshots do not store the time of scripts"] = (
             ClockScenarios.RestartAfterAScriptReadTheTime, Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
@@ -210,6 +212,7 @@ public sealed class ScenarioTests
     [InlineData("only origins enforce the memory limit")]
     [InlineData("servers do not take turns at eviction's room")]
     [InlineData("servers do not share their reads")]
+    [InlineData("withdrawn requests keep waiting")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]

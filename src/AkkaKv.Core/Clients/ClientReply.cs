@@ -32,7 +32,7 @@ internal enum ReplyStatus : byte
     /// <summary>Never executed: the memory limit is reached. Commands that need no memory, such as deletions, are still executed.</summary>
     OutOfMemory,
 
-    /// <summary>Never executed: the request contained a script and was withdrawn, see <see cref="KillScripts"/>.</summary>
+    /// <summary>Never executed: withdrawn by <see cref="KillScripts"/> or <see cref="IClientReplySink.IsWithdrawn"/>.</summary>
     Killed,
 
     /// <summary>Never executed: this server's state differs from the majority's (rule R25). Another server can execute it.</summary>
@@ -66,6 +66,9 @@ internal interface IClientReplySink
 
     /// <summary>The observer of the reads made by the request's scripts and transactions; null if there is none.</summary>
     IReadObserver? Observer => null;
+
+    /// <summary>True if the client has gone, and the request must not wait for its turn any longer. It must be fast.</summary>
+    bool IsWithdrawn => false;
 
     /// <summary>Called before the reply if the request has published messages in an entry. It must be fast and must not throw.</summary>
     void OnPublished(LogIndex index)

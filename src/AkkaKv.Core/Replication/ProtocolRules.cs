@@ -85,6 +85,9 @@ internal class ProtocolRules
     /// <summary>R28: a server drops the buffer of an upload that it has given up, instead of waiting for it to expire.</summary>
     public virtual bool DropsAbandonedUploads => true;
 
+    /// <summary>R27: a request stops waiting when its client has gone. Otherwise such requests would pile up without a bound.</summary>
+    public virtual bool DropsWithdrawnRequests => true;
+
     /// <summary>R19: a stalled snapshot transfer ends. Otherwise a server that never returns would keep disk space in use.</summary>
     public virtual bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded;
 

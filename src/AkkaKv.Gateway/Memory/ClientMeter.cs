@@ -12,14 +12,14 @@ internal sealed class ClientMeter(CommandContext context, RequestCursor requests
 {
     private readonly ClientState _client = context.Client;
 
+    public long KeptBytes => _client.KeptBytes + requests.RetainedBytes + writes.Batch.RetainedBytes
+        + (_client.Blocking.IsBlocked ? requests.HeldBytes : 0);
+
     /// <summary>A blocked client may wait for any time, so all that its command holds counts as kept.</summary>
     private long RequestBytes => _client.Blocking.IsBlocked ? 0 : requests.HeldBytes;
 
     private long OutputBytes =>
         context.ReplyMemoryBytes - pushes.BorrowedBytes + writes.Batch.MemoryBytes + _client.Connection.BacklogBytes;
-
-    private long KeptBytes => _client.KeptBytes + requests.RetainedBytes + writes.Batch.RetainedBytes
-        + (_client.Blocking.IsBlocked ? requests.HeldBytes : 0);
 
     public void Update() => _client.Memory.Set(RequestBytes, OutputBytes, KeptBytes);
 

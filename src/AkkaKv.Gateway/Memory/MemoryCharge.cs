@@ -11,7 +11,6 @@ internal sealed class MemoryCharge(ClientMemory memory)
 
     private long _requestBytes;
     private long _outputBytes;
-    private int _connectionBytes;
     private long _evictedBytes;
     private long _trafficAtProgress;
     private bool _hasWaitedForServer;
@@ -19,6 +18,8 @@ internal sealed class MemoryCharge(ClientMemory memory)
 
     /// <summary>The buffers and the kept memory, without the connection itself.</summary>
     public long Bytes => BufferBytes + KeptBytes;
+
+    public int ConnectionBytes { get; private set; }
 
     public long BufferBytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
@@ -45,7 +46,7 @@ internal sealed class MemoryCharge(ClientMemory memory)
     public bool IsEvicted { get; private set; }
 
     /// <summary>Counts the objects that the connection has from now until <see cref="End"/>.</summary>
-    public void Begin(int connectionBytes) => memory.Keep(_connectionBytes = connectionBytes);
+    public void Begin(int connectionBytes) => memory.Keep(ConnectionBytes = connectionBytes);
 
     /// <summary>Sets the charge to what has been measured, and evicts clients if its growth exceeds the limit.</summary>
     /// <param name="requestBytes">The memory of the current request and the transaction, which a reservation covers.</param>
@@ -123,7 +124,7 @@ internal sealed class MemoryCharge(ClientMemory memory)
     public long MarkEvicted(long borrowedBytes)
     {
         IsEvicted = true;
-        return _evictedBytes = _connectionBytes + Bytes - SubmittedBytes + borrowedBytes;
+        return _evictedBytes = ConnectionBytes + Bytes - SubmittedBytes + borrowedBytes;
     }
 
     /// <summary>Releases the charge, and prevents a later eviction. Returns what <see cref="MarkEvicted"/> reported, or 0.</summary>
@@ -131,7 +132,7 @@ internal sealed class MemoryCharge(ClientMemory memory)
     {
         IsEvicted = true;
         EndReservation(0, 0, 0);
-        memory.Keep(-_connectionBytes);
+        memory.Keep(-ConnectionBytes);
         return _evictedBytes;
     }
 

@@ -144,7 +144,7 @@ internal sealed class CommandProcessor : IDisposable
         _context.Dispose();
         _context.Reservation.End();
         _gateway.ClientMemory.Evictor.Remove(Client.Memory);
-        Call.Orphan();
+        Call.OnConnectionEnded(Client.Memory.ConnectionBytes + Meter.KeptBytes);
     }
 
     private ProcessorStep Resume()

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Gateway.Sessions;
 
@@ -16,13 +17,10 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     private const int Waiting = 1;
     private const int Completing = 2;
 
-    /// <summary>The value of <see cref="_orphanedBytes"/> once the replica has replied to a client that no longer waits.</summary>
-    private const int Replied = -1;
-
     private int _state;
 
-    /// <summary>The memory of a submission whose client has ended, and which the replica still holds.</summary>
-    private int _orphanedBytes;
+    /// <summary>Created by the end of the connection or by the late reply, whichever comes first.</summary>
+    private AbandonedRequest? _abandoned;
     private bool _tookLong;
     private bool _isRead;
     private Action<KeyValueState>? _read;
@@ -46,9 +44,14 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     public (EntryTimes Times, long RepliedAt)? Trace { get; private set; }
 
     /// <summary>
-    /// True if the replica never replied. The connection must close, because a late reply could be taken for the next one.
+    /// True if the client has stopped waiting. The connection must close, because a late reply could be taken for the next one.
     /// </summary>
     public bool IsAbandoned { get; private set; }
+
+    /// <inheritdoc/>
+    public bool IsWithdrawn => Volatile.Read(ref _abandoned)?.IsOverdue == true;
+
+    private AbandonedRequest Abandoned => LazyInitializer.EnsureInitialized(ref _abandoned, () => new AbandonedRequest(gateway));
 
     /// <summary>The time to wait. A running replica replies within its request timeout, or within two for a read.</summary>
     private TimeSpan Timeout => gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
@@ -98,25 +101,26 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     /// <summary>Cancels the request.</summary>
     /// <returns>False if the reply is being delivered right now; the connection is then still resumed.</returns>
-    public bool TryCancel() => TryClaim() || Volatile.Read(ref _state) == Idle;
-
-    /// <summary>Keeps the submission of a client that ends in the account, until the replica has replied to it.</summary>
-    public void Orphan()
+    public bool TryCancel()
     {
-        if (client.Memory.SubmittedBytes is var bytes && bytes == 0)
-            return;
-        gateway.ClientMemory.ChangeBuffers(0, bytes);
-        if (Interlocked.Exchange(ref _orphanedBytes, bytes) == Replied)
-            gateway.ClientMemory.ChangeBuffers(bytes, 0);
+        if (!TryClaim())
+            return Volatile.Read(ref _state) == Idle;
+
+        IsAbandoned = true;
+        return true;
+    }
+
+    /// <summary>Called when the connection has ended. An unanswered request keeps its objects alive, so they stay in the account.</summary>
+    public void OnConnectionEnded(long keptBytes)
+    {
+        if (IsAbandoned)
+            Abandoned.Charge(client.Memory.SubmittedBytes, keptBytes);
     }
 
     public void OnReply(ClientReply reply)
     {
-        if (!TryClaim())
-        {
-            gateway.ClientMemory.ChangeBuffers(Math.Max(0, Interlocked.Exchange(ref _orphanedBytes, Replied)), 0);
+        if (!TryClaimForReply())
             return;
-        }
 
         client.Memory.SubmittedBytes = 0;
         Results = reply.Results;
@@ -131,7 +135,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     public void OnReadable(KeyValueState state)
     {
-        if (!TryClaim())
+        if (!TryClaimForReply())
             return;
 
         _read?.Invoke(state);
@@ -140,7 +144,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     public void OnRefused(ReplyStatus status)
     {
-        if (TryClaim())
+        if (TryClaimForReply())
             Complete(status);
     }
 
@@ -160,6 +164,15 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     /// <summary>Claims the right to complete the request. Only the first caller succeeds.</summary>
     private bool TryClaim() => Interlocked.CompareExchange(ref _state, Completing, Waiting) == Waiting;
+
+    private bool TryClaimForReply()
+    {
+        if (TryClaim())
+            return true;
+
+        Abandoned.OnAnswered();
+        return false;
+    }
 
     private void Complete(ReplyStatus status)
     {

@@ -237,6 +237,26 @@ public sealed class LargeCommandTests
         Assert.Equal(0, cluster.Servers[1].Replica!.Status.PendingRequests);
     }
 
+    [Fact]
+    public void Withdrawn_commands_and_uploads_leave_their_queues_unless_they_have_been_sent()
+    {
+        var cluster = TestCluster.Running();
+        foreach (var server in cluster.Servers) server.HoldsLargeWork = true;
+        var scripts = Enumerable.Range(0, 4).Select(_ => cluster.Submit(1, static writer => Eval(writer, LongScript))).ToList();
+        cluster.Run(200);
+        var uploads = Enumerable.Range(0, 3).Select(key => cluster.Put(1, $"long{key}", new string('v', 5 << 20))).ToList();
+        cluster.Run(200);
+
+        foreach (var reply in scripts[..3].Concat(uploads[..2])) reply.IsWithdrawn = true;
+        cluster.Run(500);
+        Complete(cluster);
+        cluster.Run(5000);
+
+        Assert.All(scripts[1..3].Concat(uploads[..2]), static reply => Assert.Equal(ReplyStatus.Killed, reply.Status));
+        Assert.Equal((1, 2, ReplyStatus.Committed), (scripts[0].Integer, scripts[3].Integer, uploads[2].Status));
+        Assert.Equal(3, cluster.Servers[2].Replica!.State.Count); // The scripts' two keys, and the last upload.
+    }
+
     private static void Eval(OperationWriter writer, string script) => writer.Add("EVAL", script, "2", "count", "data");
 
     private static string TextOf(TestReply reply) => TestLog.ResultsText(reply.Reply!.Value.Results.Span);

@@ -191,6 +191,8 @@ internal sealed class TestReply : IClientReplySink
 
     public ReplyStatus? Status => Reply?.Status;
 
+    public bool IsWithdrawn { get; set; }
+
     /// <summary>The status, or <see cref="ReplyStatus.OutOfMemory"/> if the log has refused the command instead of its origin.</summary>
     public ReplyStatus? Outcome => Reply?.Results.Span.StartsWith("-OOM "u8) == true ? ReplyStatus.OutOfMemory : Status;
 

@@ -4,6 +4,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Gateway.Tests.Memory;
@@ -93,6 +94,44 @@ public sealed class ReservationTests : IDisposable
         request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
         Assert.Equal("OK", await waiting);
         Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    [Fact]
+    public void Write_is_withdrawn_one_request_timeout_after_its_connection_has_ended()
+    {
+        var clock = new TestClock();
+        var timeout = Open(settings => settings with { Time = clock }).Context.Settings.RequestTimeout;
+        var client = Fixture.Connect();
+        var sink = HoldLongWrite(client).Sink;
+        clock.Advance(2 * timeout);
+        Assert.False(sink.IsWithdrawn);
+
+        client.Socket.Close(timeout: 0);
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Context.Clients.Count == 0, RawClient.Timeout));
+        clock.Advance(timeout / 2);
+        Assert.False(sink.IsWithdrawn);
+        clock.Advance(timeout);
+        Assert.True(sink.IsWithdrawn);
+    }
+
+    [Theory]
+    [InlineData("SET k v")]
+    [InlineData("GET k")]
+    public void Closed_connection_counts_until_its_request_is_answered(string command)
+    {
+        var (before, client) = (Memory.Bytes, Fixture.Connect());
+        client.Require("CLIENT", "SETNAME", Value[..1000]);
+        Fixture.Replica.HasLease = false;
+        Fixture.Replica.Gate.Reset();
+        client.Send($"{command}\r\n");
+        Assert.True(Fixture.Replica.AtGate.Wait(RawClient.Timeout));
+
+        client.Socket.Close(timeout: 0);
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Context.Clients.Count == 0, RawClient.Timeout));
+        Assert.True(Memory.KeptBytes - before >= ClientConnection.ObjectBytes + 2000);
+
+        Fixture.Replica.Gate.Set();
+        Assert.True(SpinWait.SpinUntil(() => Memory.Bytes == before, RawClient.Timeout));
     }
 
     [Theory]

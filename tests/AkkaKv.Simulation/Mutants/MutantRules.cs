@@ -50,6 +50,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsAbandonedUploads { get; init; }
 
+    public bool KeepsWithdrawnRequests { get; init; }
+
     public bool OutrunsEviction { get; init; }
 
     public bool OmitsMemoryLimits { get; init; }
@@ -136,6 +138,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
 
     public override bool DropsAbandonedUploads => !KeepsAbandonedUploads;
+
+    public override bool DropsWithdrawnRequests => !KeepsWithdrawnRequests;
 
     public override bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded && !KeepsStalledTransfers;
 

@@ -90,6 +90,31 @@ internal static class CacheScenarios
         int Left() => greedy.Sum(static writer => writer.Left);
     }
 
+    /// <summary>Writes wait for a delayed eviction, and the clients of every other one disconnect.</summary>
+    public static void WaitingClientsDisconnect(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Execute(0, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+        driver.Execute(1, "SETRANGE", "first", $"{Max * 2 / 3}", "x");
+        driver.Run(500);
+        driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
+        driver.Execute(1, "SETRANGE", "second", $"{Max * 2 / 3}", "x");
+        var writers = Enumerable.Range(0, 10)
+            .Select(i => new Writer(driver.Servers[1], $"page{i}", keys: 1, valueBytes: 10) { IsWithdrawn = i % 2 == 0 }).ToList();
+        driver.Run(500);
+
+        driver.Filter = static _ => Delivery.Normal;
+        driver.Release(static _ => true);
+        driver.RunUntil(() => writers.TrueForAll(static writer => writer.IsDone), "all writes are answered");
+        for (var i = 0; i < writers.Count; i += 2)
+        {
+            if (driver.Servers[1].Replica!.State.Find(System.Text.Encoding.ASCII.GetBytes($"page{i}:0")) is not null)
+                throw new SafetyViolationException($"R27: a withdrawn write of page {i} was executed");
+        }
+
+        driver.Finish();
+    }
+
     /// <summary>Sessions are read only at a follower while pages pass through the cache. Then the third server leads.</summary>
     public static void SessionsAreReadAtAFollower(ScenarioDriver driver)
     {
@@ -131,7 +156,7 @@ internal static class CacheScenarios
             throw new SafetyViolationException($"R23: the data has {bytes} bytes, and the limit is {Max}");
     }
 
-    /// <summary>A client that writes keys, one at a time. Every write must succeed.</summary>
+    /// <summary>A client that writes keys, one at a time. Every write must succeed, unless it is withdrawn.</summary>
     private sealed class Writer : IClientReplySink
     {
         private readonly SimulatedServer _server;
@@ -153,9 +178,11 @@ internal static class CacheScenarios
 
         public bool IsDone => Left == 0;
 
+        public bool IsWithdrawn { get; init; }
+
         public void OnReply(ClientReply reply)
         {
-            if (reply.Status != ReplyStatus.Committed || reply.Results.Span is [] or [(byte)'-', ..])
+            if (!IsWithdrawn && (reply.Status != ReplyStatus.Committed || reply.Results.Span is [] or [(byte)'-', ..]))
                 throw new SafetyViolationException($"R23: a write to a cache fails, with the status {reply.Status}");
             if (--Left > 0) Send();
         }

@@ -21,6 +21,9 @@ internal sealed class RequestAdmission(
     /// <summary>The <see cref="MemoryUse.RoomBeforeWaiting"/> after the last entries; null if no request waits for eviction.</summary>
     private long? _room;
 
+    /// <summary>When the queues were last searched for withdrawn requests.</summary>
+    private Instant _searchedAt = Instant.LongAgo;
+
     private delegate bool CommandTest(in OperationFrame command);
 
     /// <summary>The number of requests that wait for eviction or for their result.</summary>
@@ -86,6 +89,7 @@ internal sealed class RequestAdmission(
     public void Advance(ReplyStatus? refusal, ReplyStatus refusalWithoutLeader, Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
+        DropWithdrawn(now);
         if (!applier.IsBusy) _room = RoomAt(now);
         forwarder.Turns.Advance(hasRoom: _room is not < 0, serviceTime);
         while (forwarder.LargeCommands.TryBegin(State, serviceTime, out var request)) Resubmit(request, wasTurnedAway: false, refusal);
@@ -107,10 +111,25 @@ internal sealed class RequestAdmission(
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
     public void Kill(KillScripts kill)
     {
-        var (killed, left) = forwarder.RefuseUnsent(HasScript, ReplyStatus.Killed);
-        kill.Done(killed + RefuseWaiting(HasScript, ReplyStatus.Killed), left);
+        var (killed, sent) = KillUnsent(HasScript);
+        kill.Done(killed, sent);
 
         bool HasScript(ClientRequest request) => _commands.AnyIs(request.Commands.Span, CommandFlags.Script);
+    }
+
+    /// <summary>Requests that wait for eviction or behind large commands have no deadline, so only their clients bound them.</summary>
+    private void DropWithdrawn(Instant now)
+    {
+        if (_waiting.Count + forwarder.LargeCommands.Count == 0 || now < _searchedAt + settings.RetryInterval) return;
+        _searchedAt = now;
+        if (rules.DropsWithdrawnRequests) KillUnsent(static request => request.Sink.IsWithdrawn);
+    }
+
+    /// <inheritdoc cref="RequestForwarder.RefuseUnsent"/>
+    private (int Killed, int Sent) KillUnsent(Predicate<ClientRequest> match)
+    {
+        var (killed, sent) = forwarder.RefuseUnsent(match, ReplyStatus.Killed);
+        return (killed + RefuseWaiting(match, ReplyStatus.Killed), sent);
     }
 
     private long? RoomAt(Instant now)

@@ -1,0 +1,47 @@
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Memory;
+
+/// <summary>
+/// A request that the replica still holds after its connection has ended. It counts in the <see cref="ClientMemory"/> like an open
+/// connection until it is answered, so clients that keep reconnecting cannot add more than fit. Thread-safe.
+/// </summary>
+internal sealed class AbandonedRequest(GatewayContext gateway)
+{
+    private readonly Lock _lock = new();
+
+    /// <summary>A client may close its connection without reading the last reply, and expects that write to be executed.</summary>
+    private readonly long _overdueAt = Deadline.After(gateway.Now, gateway.Settings.RequestTimeout);
+
+    private long _bufferBytes;
+    private long _keptBytes;
+    private bool _isAnswered;
+
+    public bool IsOverdue => gateway.Now >= _overdueAt;
+
+    /// <summary>Counts the memory, unless the answer has come first.</summary>
+    public void Charge(long bufferBytes, long keptBytes)
+    {
+        lock (_lock)
+        {
+            if (!_isAnswered)
+                SetCharge(bufferBytes, keptBytes);
+        }
+    }
+
+    public void OnAnswered()
+    {
+        lock (_lock)
+        {
+            _isAnswered = true;
+            SetCharge(0, 0);
+        }
+    }
+
+    private void SetCharge(long bufferBytes, long keptBytes)
+    {
+        gateway.ClientMemory.ChangeBuffers(_bufferBytes, bufferBytes);
+        gateway.ClientMemory.Keep(keptBytes - _keptBytes);
+        (_bufferBytes, _keptBytes) = (bufferBytes, keptBytes);
+    }
+}
