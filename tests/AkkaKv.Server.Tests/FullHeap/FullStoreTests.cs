@@ -158,13 +158,15 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         return store.StepAsync(Tenants, async () =>
         {
             string? error = null;
-            for (var first = 0; error is null; first += 100)
+            for (var first = 0; error?.StartsWith("OOM", StringComparison.Ordinal) != true; first += 100)
             {
+                // An entry that changes definitions takes time for each existing index, so one transaction creates many.
                 var tenants = Enumerable.Range(first, 100).ToList();
+                var creations = tenants.Select(static tenant => $"FT.CREATE index{tenant} PREFIX 1 {tenant}: SCHEMA body TEXT".Split(' '));
                 string[] query = ["FT.SEARCH", $"index{tenants[^1]}", "*", "LIMIT", "0", "0"];
                 error = await new Traffic(
                 [
-                    .. tenants.Select(static tenant => $"FT.CREATE index{tenant} PREFIX 1 {tenant}: SCHEMA body TEXT".Split(' ')), query,
+                    ["MULTI"], .. creations, ["EXEC"], query,
                     .. texts.SelectMany(text => tenants.Select(tenant => new[] { "HSET", $"{tenant}:doc", "body", text }).Append(query)),
                 ]).SendAsync(store.First);
             }
