@@ -68,7 +68,7 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
         Volatile.Write(ref _unevictableBytes, 0);
         EvictIfExceeded();
         if (!memory.HasRoomForConnection)
-            EvictKeepers();
+            EvictForConnections();
     }
 
     /// <summary>Removes the charge of a client that has ended.</summary>
@@ -79,16 +79,16 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     }
 
     /// <summary>What clients have kept under a higher limit, such as subscriptions, must not lock out new connections.</summary>
-    private void EvictKeepers()
+    private void EvictForConnections()
     {
         lock (_lock)
         {
-            var keepers = FindHolders(static client => client.Memory.KeptBytes + client.Memory.SubmittedBytes, ClientMemory.ShortBytesMax);
-            var (bytes, limit) = (keepers.Sum(static keeper => keeper.Bytes), memory.KeptBytesMax);
+            var holders = FindHolders(static client => client.Memory.KeptBytes + client.Memory.SubmittedBytes, ClientMemory.ShortBytesMax);
+            var (bytes, limit) = (holders.Sum(static holder => holder.Bytes), memory.KeptBytesMax);
             if (bytes <= limit)
                 return;
             Evict(
-                EvictionOrder.Of(keepers, limit), RemainingBytes - (bytes - limit),
+                EvictionOrder.Of(holders, limit), RemainingBytes - (bytes - limit),
                 $"subscriptions, blocked keys and tracked prefixes took more than {limit} bytes (see max-memory and max-command-memory)");
         }
     }

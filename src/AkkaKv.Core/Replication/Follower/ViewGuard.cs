@@ -70,16 +70,16 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     {
         Collect(state);
         foreach (var reader in _readers) reader.Measure(state);
-        for (Count(); FindObstacle() is { } obstacle; Count())
+        for (Count(); FindBlockingReader() is { } blocking; Count())
         {
-            if (obstacle.IsOwnSnapshot && !state.IsMetadataOnly)
+            if (blocking.IsOwnSnapshot && !state.IsMetadataOnly)
             {
-                if (TryWait(obstacle.IsAwaited ? AwaitedTimeMax : _patience)) return;
+                if (TryWait(blocking.IsAwaited ? AwaitedTimeMax : _patience)) return;
                 if (_patience < PatienceMax) _patience *= 2;
             }
 
-            if (IsExceeded) Abandon(obstacle, state);
-            obstacle.IsAwaited = false;
+            if (IsExceeded) Abandon(blocking, state);
+            blocking.IsAwaited = false;
         }
 
         (_waitingSince, WaitsUntil) = (null, null);
@@ -93,7 +93,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     private void Count() => _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
 
     /// <summary>Returns the reader that must advance or fail before the next entry; null if there is none.</summary>
-    private OldVersionReader? FindObstacle() => IsExceeded
+    private OldVersionReader? FindBlockingReader() => IsExceeded
         ? _readers.MaxBy(static reader => reader.RetainedBytes)
         : _readers.Find(static reader => reader is { IsAwaited: true, HasEnded: false });
 
