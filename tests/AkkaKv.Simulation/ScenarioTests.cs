@@ -62,6 +62,7 @@ public sealed class ScenarioTests
             "R23: the data"),
         ["servers do not take turns at eviction's room"] =
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
+        ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
         ["withdrawn requests keep waiting"] =
             (CacheScenarios.WaitingClientsDisconnect, CacheScenarios.Plan with { IsCurrentLevel = true }, "R27: a withdrawn"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
@@ -214,6 +215,13 @@ public sealed class ScenarioTests
     [InlineData("servers do not share their reads")]
     [InlineData("withdrawn requests keep waiting")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Old_versions_beyond_their_share_are_caught() => AssertCaught("applying does not wait for memory");
+
+    [Fact]
+    public void Clients_beyond_their_share_are_caught() => AssertCaught(
+        "applying does not wait for memory", HeapScenarios.DataOutpacesTheEvictionOfClients, HeapScenarios.Plan, "R23: the share Clients");
 
     [Fact]
     public void Second_store_with_matching_ordinals_yields() =>

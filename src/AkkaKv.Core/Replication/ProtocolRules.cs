@@ -94,6 +94,9 @@ internal class ProtocolRules
     /// <summary>R23: applying enforces the memory limits. Otherwise a burst of short commands would exceed them without a bound.</summary>
     public virtual bool LogsMemoryLimits => true;
 
+    /// <summary>R23: applying waits while a snapshot or evicted clients still hold memory beyond their share of the heap.</summary>
+    public virtual bool WaitsForMemory => true;
+
     /// <summary>
     /// R23: servers take turns at the room that eviction makes. Otherwise the leader's clients would keep the others out.
     /// </summary>

@@ -90,7 +90,7 @@ internal sealed class Replica : IReplicaView
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
-        _applier = new LogApplier(settings, clock, _log, _leases, tracer, _forwarder, Ready, recovered.State);
+        _applier = new LogApplier(settings, rules, clock, _log, _leases, tracer, _forwarder, Ready, recovered.State);
         _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
         _clients = new ClientService(
             Ready, _acceptor, _leader, _rosters, _contacts, _leases, _applier, _forwarder,

@@ -52,6 +52,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsWithdrawnRequests { get; init; }
 
+    public bool IgnoresHeapShares { get; init; }
+
     public bool OutrunsEviction { get; init; }
 
     public bool OmitsMemoryLimits { get; init; }
@@ -140,6 +142,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool DropsAbandonedUploads => !KeepsAbandonedUploads;
 
     public override bool DropsWithdrawnRequests => !KeepsWithdrawnRequests;
+
+    public override bool WaitsForMemory => !IgnoresHeapShares;
 
     public override bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded && !KeepsStalledTransfers;
 

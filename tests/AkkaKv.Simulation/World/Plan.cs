@@ -128,6 +128,9 @@ internal sealed record Plan
 
     public required int MessageBytes { get; init; }
 
+    /// <summary>The longest time from opening the view of a snapshot until it is written.</summary>
+    public double SnapshotMilliseconds { get; init; } = 30;
+
     public required int SnapshotChunkBytes { get; init; }
 
     /// <summary>With 0, three entries can always be in flight. With the product's default, there is rarely more than one.</summary>

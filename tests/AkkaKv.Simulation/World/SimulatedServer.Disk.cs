@@ -153,6 +153,7 @@ internal sealed partial class SimulatedServer
         }
 
         var settings = _cluster.SettingsOf(Id);
+        Heap = settings.Heap;
         recovered = recovered with { Entries = storage.Load(_ => recovered.State, settings.Log.ReplicaTailBytes).Entries };
         Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;

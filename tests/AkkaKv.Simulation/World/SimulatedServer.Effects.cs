@@ -193,7 +193,7 @@ internal sealed partial class SimulatedServer
         _view = replica.State.OpenView();
         (_snapshotAt, _view.IsOwnSnapshot) = (_view.Position.Index, true);
         var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
-        Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 30), () =>
+        Timeline.After(Timeline.Milliseconds(_random.NextDouble() * _cluster.Plan.SnapshotMilliseconds), () =>
         {
             if (generation != Generation) return;
             check();

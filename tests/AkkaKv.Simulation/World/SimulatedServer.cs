@@ -61,6 +61,9 @@ internal sealed partial class SimulatedServer
     /// <summary>See <see cref="ReplicationSettings.RepairAcrossBuilds"/>. It takes effect at the next start.</summary>
     public bool RepairsAcrossBuilds { get; set; }
 
+    /// <summary>The heap of the running process.</summary>
+    public HeapTable Heap { get; private set; } = new();
+
     public bool IsUp => Replica is not null;
 
     public bool IsPaused { get; private set; }

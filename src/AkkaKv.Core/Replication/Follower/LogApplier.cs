@@ -4,8 +4,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>Owns a replica's state, and applies committed entries to it in bounded batches.</summary>
 internal sealed class LogApplier(
-    ReplicationSettings settings, IClock clock, ReplicaLog log, LeaseHolder leases, EntryTracer tracer, RequestForwarder forwarder,
-    Ready ready, KeyValueState state)
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, LeaseHolder leases, EntryTracer tracer,
+    RequestForwarder forwarder, Ready ready, KeyValueState state)
 {
     private readonly CatchUpThrottle _throttle = new();
     private readonly ViewGuard _views = new(settings.Heap, clock);
@@ -45,7 +45,7 @@ internal sealed class LogApplier(
     /// <inheritdoc cref="ViewGuard.AwaitsNextSnapshot"/>
     public bool AwaitsNextSnapshot => _views.AwaitsNextSnapshot;
 
-    private Instant? WaitsForMemoryUntil => _views.WaitsUntil ?? _clients.WaitsUntil;
+    private Instant? WaitsForMemoryUntil => rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null;
 
     /// <summary>Replaces the state with a new or a loaded one.</summary>
     public void Replace(KeyValueState next)
