@@ -6,7 +6,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal static class HeapSize
 {
-    /// <summary>One item's share of a hash table that is between three eighths and three quarters full.</summary>
+    /// <summary>One item's share of a hash table that is between four ninths and three quarters full.</summary>
     public const int TableCell = 16;
 
     /// <summary>The entry of a record in the <see cref="ExpiryIndex"/>.</summary>

@@ -9,13 +9,20 @@ namespace AkkaKv.Core.State;
 internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
 {
     private const int CapacityMin = 4;
+
+    /// <summary>The array shrinks when it exceeds its <see cref="Capacity"/> by that divided by this number.</summary>
+    private const int SurplusDivisor = 8;
+
     private const long AddressMask = (1L << BlockAddress.BitCount) - 1;
     private const long Empty = 0;
 
     /// <summary>Marks the cell of a removed item. No address is this small.</summary>
     private const long Tombstone = 1;
 
-    /// <summary>The cells, whose number is a power of two. A resize replaces the whole array.</summary>
+    /// <summary>
+    /// A resize replaces the whole array. It may have any length, so that it stays close to <see cref="HeapSize.TableCell"/> for each item
+    /// whatever has been deleted.
+    /// </summary>
     private long[] _cells = new long[CapacityMin];
 
     /// <summary>The number of cells that hold an item or a tombstone.</summary>
@@ -29,6 +36,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     /// <summary>The number of times that an item has left the partition. It advances before the item's block can be reused.</summary>
     public int Changes => Volatile.Read(ref _changes);
 
+    /// <summary>The length of a new array, which is half full after one more insertion.</summary>
+    private int Capacity => Math.Max(CapacityMin, 2 * (Count + 1));
+
     /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
     /// <param name="view">The instance to use for the view of a record; null to allocate one.</param>
     public Item? Find(ReadOnlySpan<byte> key, ulong hash, ItemAccess access, RecordItem? view)
@@ -37,9 +47,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
         {
             var stamp = new PartitionStamp(this);
             var cells = Volatile.Read(ref _cells);
-            for (var i = (int)hash; ; i++)
+            for (var i = HomeOf(hash, cells); ; i = After(i, cells))
             {
-                var cell = Volatile.Read(ref cells[i & (cells.Length - 1)]);
+                var cell = Volatile.Read(ref cells[i]);
                 if (cell == Empty) return null;
                 if (!HasHash(cell, hash)) continue;
                 var item = heap.Read(AddressIn(cell), hash, view);
@@ -54,9 +64,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     public BlockAddress FindByHash(ulong hash)
     {
         var cells = Volatile.Read(ref _cells);
-        for (var i = (int)hash; ; i++)
+        for (var i = HomeOf(hash, cells); ; i = After(i, cells))
         {
-            var cell = Volatile.Read(ref cells[i & (cells.Length - 1)]);
+            var cell = Volatile.Read(ref cells[i]);
             if (cell == Empty || HasHash(cell, hash)) return AddressIn(cell);
         }
     }
@@ -65,7 +75,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     public void Prefetch(ulong hash)
     {
         var cells = Volatile.Read(ref _cells);
-        _ = Volatile.Read(ref cells[(int)hash & (cells.Length - 1)]);
+        _ = Volatile.Read(ref cells[HomeOf(hash, cells)]);
     }
 
     /// <summary>
@@ -130,9 +140,8 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     {
         if ((_used + 1) * 4 > _cells.Length * 3) Rebuild();
         var cells = _cells;
-        var mask = cells.Length - 1;
-        var i = (int)hash & mask;
-        while (cells[i] is not (Empty or Tombstone)) i = (i + 1) & mask;
+        var i = HomeOf(hash, cells);
+        while (cells[i] is not (Empty or Tombstone)) i = After(i, cells);
         if (cells[i] == Empty) _used++;
         Count++;
         Volatile.Write(ref cells[i], CellOf(hash, address));
@@ -142,10 +151,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     public void Remove(ulong hash, BlockAddress address)
     {
         var cells = _cells;
-        var mask = cells.Length - 1;
         var i = IndexOf(hash, address);
         Count--;
-        if (cells[(i + 1) & mask] != Empty)
+        if (cells[After(i, cells)] != Empty)
         {
             Volatile.Write(ref cells[i], Tombstone);
         }
@@ -156,14 +164,22 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
             {
                 Volatile.Write(ref cells[i], Empty);
                 _used--;
-                i = (i - 1) & mask;
+                i = (i == 0 ? cells.Length : i) - 1;
             }
             while (cells[i] == Tombstone);
         }
 
         CountChange();
-        if (cells.Length > 4 * CapacityMin && Count * 8 < cells.Length) Rebuild();
+        if (cells.Length > Capacity + (Capacity / SurplusDivisor) + CapacityMin) Rebuild();
     }
+
+    /// <summary>
+    /// Returns the first cell of a probe, from the bits of the hash that a cell keeps. Scaling instead of the remainder would order the
+    /// keys alike in arrays of all lengths, and loading them in that order would crowd them into one run.
+    /// </summary>
+    private static int HomeOf(ulong hash, long[] cells) => (int)(HashIn(CellOf(hash, default)) % (uint)cells.Length);
+
+    private static int After(int index, long[] cells) => index + 1 == cells.Length ? 0 : index + 1;
 
     private static long CellOf(ulong hash, BlockAddress address) => ((long)hash << BlockAddress.BitCount) | address.Bits;
 
@@ -191,32 +207,25 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     private int IndexOf(ulong hash, BlockAddress address)
     {
         var (cells, cell) = (_cells, CellOf(hash, address));
-        var mask = cells.Length - 1;
-        var i = (int)hash & mask;
+        var i = HomeOf(hash, cells);
         while (cells[i] != cell)
         {
             Invariant.Holds(cells[i] != Empty);
-            i = (i + 1) & mask;
+            i = After(i, cells);
         }
 
         return i;
     }
 
-    /// <summary>
-    /// Copies the cells to a new array that is at most half full after one more insertion. The old array stays intact for concurrent
-    /// readers.
-    /// </summary>
+    /// <summary>Copies the cells to a new array. The old one stays intact for concurrent readers.</summary>
     private void Rebuild()
     {
-        var capacity = CapacityMin;
-        while ((Count + 1) * 2 > capacity) capacity *= 2;
-        var cells = new long[capacity];
-        var mask = capacity - 1;
+        var cells = new long[Capacity];
         foreach (var cell in _cells)
         {
             if (cell is Empty or Tombstone) continue;
-            var i = (int)HashIn(cell) & mask;
-            while (cells[i] != Empty) i = (i + 1) & mask;
+            var i = HomeOf(HashIn(cell), cells);
+            while (cells[i] != Empty) i = After(i, cells);
             cells[i] = cell;
         }
 
