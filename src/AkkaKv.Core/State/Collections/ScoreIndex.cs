@@ -25,30 +25,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
     public long Count => Members.Count;
 
     /// <summary>Builds the index for a tree of members.</summary>
-    public static ScoreIndex Of(Tree members)
-    {
-        var numbers = new ulong[members.Count];
-        var names = new NameInPage[members.Count];
-        var cursor = members.First;
-        for (var i = 0; cursor.IsFound; i++, cursor.MoveNext())
-            (numbers[i], names[i]) = (BinaryPrimitives.ReadUInt64BigEndian(cursor.Value), new NameInPage(cursor.CurrentPage, cursor.Start));
-        Array.Sort(numbers, names);
-
-        Span<byte> buffer = stackalloc byte[StackBufferBytes];
-        Span<byte> number = stackalloc byte[NumberBytes];
-        var order = new TreeBuilder();
-        for (var start = 0; start < numbers.Length;)
-        {
-            var equal = numbers.AsSpan(start).IndexOfAnyExcept(numbers[start]);
-            var tied = equal < 0 ? names.AsSpan(start) : names.AsSpan(start, equal);
-            if (tied.Length > 1) tied.Sort(static (left, right) => left.Name.SequenceCompareTo(right.Name));
-            BinaryPrimitives.WriteUInt64BigEndian(number, numbers[start]);
-            foreach (var name in tied) order.TryAdd(KeyOf(name.Name, number, buffer), [], isOrdered: false);
-            start += tied.Length;
-        }
-
-        return new ScoreIndex(members, order.Complete());
-    }
+    public static ScoreIndex Of(Tree members) => new(members, ScoreSorter.OrderOf(members));
 
     public static ulong NumberAt(in TreeCursor orderCursor) => BinaryPrimitives.ReadUInt64BigEndian(orderCursor.Key);
 
@@ -185,11 +162,5 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         number.CopyTo(key);
         name.CopyTo(key[NumberBytes..]);
         return key;
-    }
-
-    /// <summary>The location of an element whose key is a name.</summary>
-    private readonly record struct NameInPage(byte[] Page, int At)
-    {
-        public ReadOnlySpan<byte> Name => NameTree.In(Collections.Page.KeyAt(Page, At));
     }
 }
