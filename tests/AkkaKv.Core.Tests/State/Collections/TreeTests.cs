@@ -203,8 +203,9 @@ public sealed class TreeTests
         Assert.InRange(tree.Bytes / PagesOf(tree.Root), Page.BytesMax * 9 / 10, Page.BytesMax * 11 / 10);
     }
 
-    /// <summary>Returns keys of which some share a prefix and some are prefixes of others.</summary>
-    private static string KeyOf(int number) => $"{number * 7919 % 5:0000}{number}{new string('\0', number % 3)}";
+    /// <summary>Returns keys of which some share a prefix, even one too long for a separator, and some are prefixes of others.</summary>
+    private static string KeyOf(int number) =>
+        $"{number * 7919 % 5:0000}{new string('5', number % 7 < 2 ? 55 + (number % 11) : 0)}{number}{new string('\0', number % 3)}";
 
     private void Check(Tree tree, List<(string Key, string Value)> elements, bool savesVersion = true)
     {

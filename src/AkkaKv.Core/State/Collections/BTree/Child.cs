@@ -8,11 +8,18 @@ namespace AkkaKv.Core.State.Collections;
 /// </summary>
 internal struct Child
 {
+    /// <summary>The longest separator that is copied. Longer ones would take much more memory than is estimated for a page.</summary>
+    private const int CopiedBytesMax = 64;
+
+    /// <summary>Stands for a longer separator. The first key of the subtree takes its place, whichever that is at the time.</summary>
+    private static readonly byte[] FirstKey = [];
+
     /// <summary>The first eight bytes of the separator key. They decide most comparisons without another memory access.</summary>
     private readonly ulong _order;
 
     /// <summary>
-    /// The shortest prefix of the first key that separates it from the preceding key; null if <see cref="_order"/> suffices.
+    /// The shortest prefix of the first key that separates it from the preceding key, or <see cref="FirstKey"/>; null if
+    /// <see cref="_order"/> suffices.
     /// </summary>
     private readonly byte[]? _key;
 
@@ -33,6 +40,8 @@ internal struct Child
 
     /// <summary>The generation in which the <see cref="TreeWriter"/> created the page or node; 0 if other code created it.</summary>
     public long Generation { get; private set; }
+
+    private readonly ReadOnlySpan<byte> Separator => _key == FirstKey ? Page.KeyAt(Tree.OuterPage(Node, side: 0), 0) : _key;
 
     public static Child Of(byte[] page) => Of(page, Page.Count(page));
 
@@ -105,11 +114,12 @@ internal struct Child
     public readonly Child Between(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var order = OrderOf(right);
-        var prefixSuffices = OrderOf(left) < order || right.IsEmpty;
-        return new Child(Node, Count, Generation, order, prefixSuffices ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
+        if (OrderOf(left) < order || right.IsEmpty) return new Child(Node, Count, Generation, order, key: null);
+        var length = left.CommonPrefixLength(right) + 1;
+        return new Child(Node, Count, Generation, order, length > CopiedBytesMax ? FirstKey : right[..length].ToArray());
     }
 
     /// <summary>Returns true if a key belongs to this child or a later one.</summary>
     public readonly bool BeginsAtOrBefore(ulong order, ReadOnlySpan<byte> key) =>
-        _order < order || (_order == order && (_key is null || _key.AsSpan().SequenceCompareTo(key) <= 0));
+        _order < order || (_order == order && (_key is null || Separator.SequenceCompareTo(key) <= 0));
 }

@@ -106,7 +106,8 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         return count + Page.Find((byte[]?)node, key, out _).Before;
     }
 
-    private static byte[] OuterPage(object? node, Index side) =>
+    /// <summary>Returns the first or the last page below a node.</summary>
+    public static byte[] OuterPage(object? node, Index side) =>
         Child.ChildrenOf(node) is { } children ? OuterPage(children[side].Node, side) : (byte[])node!;
 
     /// <returns>The number of bytes copied.</returns>

@@ -92,7 +92,7 @@ internal sealed class TreeBuilder
         if (indexes.IsEmpty || indexes[0] >= index + child.Count)
         {
             ClosePage();
-            _pages.Add(Next(child));
+            TreeSplicer.AddOrMerge(Next(child), _pages);
             (Bytes, Count, index) = (Bytes + page.Length, Count + child.Count, index + child.Count);
             return;
         }
@@ -128,7 +128,7 @@ internal sealed class TreeBuilder
     private void ClosePage()
     {
         if (_length == 0) return;
-        _pages.Add(Next(_page[.._length]));
+        TreeSplicer.AddOrMerge(Next(_page[.._length]), _pages);
         _length = 0;
     }
 

@@ -114,7 +114,7 @@ internal sealed class TreeEdit(int changes) : IDisposable
     {
         if (from == to)
         {
-            Add(child, into);
+            TreeSplicer.AddOrMerge(child, into);
             return;
         }
 
@@ -171,7 +171,7 @@ internal sealed class TreeEdit(int changes) : IDisposable
 
         if (!isChanged)
         {
-            if (page.Length > 0) Add(child, into);
+            if (page.Length > 0) TreeSplicer.AddOrMerge(child, into);
             return;
         }
 
@@ -180,7 +180,7 @@ internal sealed class TreeEdit(int changes) : IDisposable
         foreach (var next in _pages.Complete(isRoot ? Page.OnlyPageBytesMax : Page.BytesMax))
         {
             var created = Child.Of(next);
-            Add(before is null ? created.At(child) : created.Between(Page.LastKeyOf(before), Page.KeyAt(next, 0)), into);
+            TreeSplicer.AddOrMerge(before is null ? created.At(child) : created.Between(Page.LastKeyOf(before), Page.KeyAt(next, 0)), into);
             before = next;
         }
     }
@@ -192,14 +192,8 @@ internal sealed class TreeEdit(int changes) : IDisposable
         for (int i = 1, from = 0; i <= nodes; i++)
         {
             var to = (int)((long)children.Count * i / nodes);
-            Add(Child.Of(children.GetRange(from, to - from).ToArray()).At(children[from]), into);
+            TreeSplicer.AddOrMerge(Child.Of(children.GetRange(from, to - from).ToArray()).At(children[from]), into);
             from = to;
         }
-    }
-
-    private static void Add(in Child child, List<Child> into)
-    {
-        if (into.Count > 0 && TreeSplicer.TryMergeSmall(into[^1], child, out var merged)) into[^1] = merged;
-        else into.Add(child);
     }
 }

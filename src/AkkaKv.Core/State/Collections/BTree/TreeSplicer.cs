@@ -75,11 +75,11 @@ internal static class TreeSplicer
         return root;
     }
 
-    /// <summary>Merges two siblings if one of them is small and the result would not soon be split again.</summary>
-    public static bool TryMergeSmall(in Child left, in Child right, out Child merged)
+    /// <summary>Appends a child, or merges it with the last one if either is small and the result would not soon be split again.</summary>
+    public static void AddOrMerge(in Child child, List<Child> siblings)
     {
-        merged = default;
-        return (IsSmall(left) || IsSmall(right)) && TryMerge(left, right, out merged);
+        if (siblings is [.., var last] && (IsSmall(last) || IsSmall(child)) && TryMerge(last, child, out var merged)) siblings[^1] = merged;
+        else siblings.Add(child);
     }
 
     /// <summary>
