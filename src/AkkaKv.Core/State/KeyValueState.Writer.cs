@@ -329,7 +329,7 @@ public sealed partial class KeyValueState
             StagedBytes = isWhole ? Staging.Area?.Pending.ToArray() ?? [] : [],
             Uploads = isWhole ? Uploads.ToImages() : [],
             Sessions = isWhole ? _sessions.ToImages() : [],
-            SessionBytes = isWhole ? SessionBytes : 0,
+            TransientBytes = isWhole ? TransientBytes : 0,
             Outcomes = isWhole ? Outcomes.ToImage() : null,
             LastSessionId = _sessions.LastId,
         };

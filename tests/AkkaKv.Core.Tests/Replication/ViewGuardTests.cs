@@ -226,7 +226,7 @@ public sealed class ViewGuardTests
         cluster.Put(0, "key", value);
         cluster.Run(100);
         using var view = replica.State.OpenView();
-        (view.IsOwnSnapshot, view.SessionBytes) = (true, 30 << 20);
+        (view.IsOwnSnapshot, view.TransientBytes) = (true, 30 << 20);
 
         var reply = cluster.Put(0, "key", "new");
         cluster.Run(1_000);

@@ -19,7 +19,7 @@ internal sealed class PointInTimeView : OldVersionReader
     private readonly List<Item> _batch = [];
     private int _current;
     private long _uncheckedBytes;
-    private long _stateSessionBytes = long.MaxValue;
+    private long _stateTransientBytes = long.MaxValue;
 
     public required ClusterId Cluster { get; init; }
 
@@ -59,14 +59,14 @@ internal sealed class PointInTimeView : OldVersionReader
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The memory of <see cref="Uploads"/> and <see cref="Sessions"/>.</summary>
-    public long SessionBytes { get; set; }
+    /// <summary>The memory of <see cref="StagedBytes"/>, <see cref="Uploads"/> and <see cref="Sessions"/>.</summary>
+    public long TransientBytes { get; set; }
 
     public override long RetainedBytes
     {
         get
         {
-            var bytes = Math.Max(0, SessionBytes - Volatile.Read(ref _stateSessionBytes));
+            var bytes = Math.Max(0, TransientBytes - Volatile.Read(ref _stateTransientBytes));
             foreach (var (_, view) in _tables) bytes += view.RetainedBytes;
             return bytes;
         }
@@ -97,7 +97,7 @@ internal sealed class PointInTimeView : OldVersionReader
     public override void Measure(KeyValueState state)
     {
         foreach (var (_, view) in _tables) view.Measure(state);
-        Volatile.Write(ref _stateSessionBytes, state.SessionBytes);
+        Volatile.Write(ref _stateTransientBytes, state.TransientBytes);
     }
 
     /// <summary>Abandons the view if it keeps more than <see cref="OldVersionReader.RetainedBytesMax"/>. For the writer.</summary>
@@ -108,7 +108,7 @@ internal sealed class PointInTimeView : OldVersionReader
     }
 
     /// <summary>Lets go of the uploads and results once they have been read, because the state soon drops them.</summary>
-    public void ReleaseSessions() => (StagedBytes, Uploads, Sessions, SessionBytes) = ([], [], [], 0);
+    public void ReleaseSessions() => (StagedBytes, Uploads, Sessions, TransientBytes) = ([], [], [], 0);
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
     public bool IsVisible(Item item) => !item.IsExpired(ExpiryTime) && Shard?.IsLeftover(item.Key) != true;

@@ -76,6 +76,20 @@ public sealed class RestoreHeapTests
         Assert.Empty(view.StagedBytes[0]);
     }
 
+    [Fact]
+    public void View_counts_the_parts_of_a_long_value_that_the_state_has_dropped()
+    {
+        var restore = RestoreOf("SET key");
+        _target.Do(restore.Begin);
+        _target.Do(restore.Append(0, ChunkBytes));
+        using var view = _target.State.OpenView();
+
+        Assert.Equal("OK", _target.Do("STAGE", "END", restore.Begin[2]));
+        view.Measure(_target.State);
+
+        Assert.InRange(view.RetainedBytes, ChunkBytes, 2 * ChunkBytes); // It also keeps the area's empty table.
+    }
+
     private void LimitMemory(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { StagedCopyBytes = bytes };
 
     private static TestRestore RestoreOf(string command)
