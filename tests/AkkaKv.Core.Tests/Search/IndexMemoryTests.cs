@@ -139,6 +139,27 @@ public sealed class IndexMemoryTests
         Assert.InRange(store.Log.State.MemoryBytes - heap.Limit.DataBytes, 0, heap.LimitOf(HeapShare.Indexing));
     }
 
+    [Theory]
+    [InlineData("i", "j")]
+    [InlineData("j", "i")]
+    public void Index_that_waits_for_room_does_not_displace_a_built_one_at_a_restart(string built, string waiting)
+    {
+        var store = new SearchStore($"FT.CREATE {built} SCHEMA w TEXT");
+        foreach (var key in Enumerable.Range(0, 1000)) store.Do(["HSET", $"k{key}", "w", SearchStore.Words(key * 300, 300)]);
+        store.Settle();
+        var heap = store.Use(new HeapTable(heapBytes: 1 << 30, maxMemory: store.Log.State.MemoryBytes + 100_000));
+        store.Do($"FT.CREATE {waiting} SCHEMA w TEXT");
+        store.Settle();
+        Assert.True(store.Log.State.Indexes.LacksMemory);
+
+        store.Log.Reload();
+        store.Use(heap);
+        store.Settle();
+
+        var served = store.Log.State.Indexes.Catalog.All.Where(static listed => listed.Index.IsBuilt);
+        Assert.Equal(built, TestLog.Text(Assert.Single(served).Name));
+    }
+
     /// <summary>Ten indexes make each write much larger than it is. A value that no index covers takes their room as well.</summary>
     [Theory]
     [InlineData("k")]

@@ -285,9 +285,11 @@ internal sealed class IndexMaintainer
         if (!Catalog.Refresh() && !_mustRecount) return;
         _mustRecount = false;
 
-        // A build that has begun has a batch, so it ends before another one begins.
+        // A build that has begun has a batch, so it ends before another one begins. After a restart, a new index that is waiting for room
+        // must not take the room of one that has been serving.
         _unbuilt.Clear();
-        _unbuilt.AddRange(Catalog.All.Where(static one => !one.Index.IsBuilt).OrderByDescending(static one => one.Index.Progress));
+        _unbuilt.AddRange(Catalog.All.Where(static one => !one.Index.IsBuilt)
+            .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.BuildingSince != LogIndex.Zero));
         _hiding.RemoveAll(static index => !index.HasHidden);
         _announcer.Follow(Catalog.All);
         SetUsage(Catalog.All.Aggregate(default(IndexUsage), static (sum, listed) => sum.Replace(default, listed.Index.Usage)));
