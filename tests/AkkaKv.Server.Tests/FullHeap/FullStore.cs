@@ -171,7 +171,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
                 () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StepTimeout, Wait.HttpInterval);
         }));
 
-    /// <summary>Kills all servers and starts them with the same heap. All must have the data that the first had before.</summary>
+    /// <summary>Kills all servers and starts them with the same heap. All must have the data and the indexes of the first.</summary>
     public async Task RestartAsync()
     {
         // Writes of disconnected clients may still wait for their turn.
@@ -179,10 +179,15 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
             await server.Process.EventuallyAsync(() => server.HasMetricAsync("akkakv_pending_requests 0"), "no write waits");
         await (isCache ? PadAsync(freeBytes: 16 * GapBytes) : Task.CompletedTask);
         await First.Process.EventuallyAsync(() => !isCache || IsBelowLimit(), "eviction ends");
-        var expected = await BackupAtRestAsync();
+        var expected = BackupOf(First);
         foreach (var server in Servers) server.Kill();
         await _cluster!.StartAllAsync(StepTimeout);
-        foreach (var server in Servers) expected.AssertSameData(BackupOf(server));
+        var queries = new Traffic(expected.BuiltIndexes.Select(static index => new[] { "FT.SEARCH", index, "*", "LIMIT", "0", "0" }));
+        foreach (var server in Servers)
+        {
+            await server.Process.EventuallyAsync(async () => await queries.SendAsync(server) is null, "the indexes are built", StepTimeout);
+            expected.AssertSameData(BackupOf(server));
+        }
     }
 
     public void AssertNoFaults() => Assert.True(_faults.Count == 0, string.Join('\n', _faults));
@@ -201,26 +206,6 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
     {
         using var client = First.Connect();
         return UsedOf(client) < LimitOf(client);
-    }
-
-    /// <summary>The state still changes while indexes catch up, because their progress is logged.</summary>
-    private async Task<ServerBackup> BackupAtRestAsync()
-    {
-        using var client = Connect();
-        var queries = client.Request("FT._LIST").Items.Select(static index => new[] { "FT.SEARCH", index.Text, "*", "LIMIT", "0", "0" });
-        var traffic = new Traffic(queries);
-        foreach (var server in Servers) await traffic.SendAsync(server);
-
-        ServerBackup? backup = null;
-        await First.Process.EventuallyAsync(() => Task.FromResult(IsUnchanged()), "the state rests", StepTimeout, TimeSpan.FromSeconds(2));
-        return backup!;
-
-        bool IsUnchanged()
-        {
-            var earlier = backup;
-            backup = BackupOf(First);
-            return !LongRun.IsOn || earlier?.HasSameData(backup) == true;
-        }
     }
 
     private async Task SurviveAsync()

@@ -157,6 +157,8 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 
         return store.StepAsync(Tenants, async () =>
         {
+            // This is room for about 4,300 tenants. Each index is built from a scan of all keys, so the time grows with their square.
+            await store.PadAsync(freeBytes: 160 << 20);
             string? error = null;
             for (var first = 0; error?.StartsWith("OOM", StringComparison.Ordinal) != true; first += 100)
             {

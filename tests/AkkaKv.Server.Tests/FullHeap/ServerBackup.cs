@@ -1,5 +1,7 @@
 using System.Text;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Server.Tests.FullHeap;
 
@@ -15,8 +17,11 @@ internal sealed class ServerBackup
     private ServerBackup(List<ReadOnlyMemory<byte>> chunks)
     {
         _chunks = chunks;
-        _index = Read((database, item) => _digest.AddItems(database, [item])).AppliedIndex.Value;
+        _index = Read(Add).AppliedIndex.Value;
     }
+
+    /// <summary>The names of the search indexes that were built.</summary>
+    public List<string> BuiltIndexes { get; } = [];
 
     /// <summary>Returns null if the server has cancelled the backup for lack of memory.</summary>
     public static ServerBackup? TryTake(ServerUnderTest server)
@@ -34,8 +39,6 @@ internal sealed class ServerBackup
         return new ServerBackup(chunks);
     }
 
-    public bool HasSameData(ServerBackup other) => _digest.FindDifference(other._digest) is null;
-
     /// <summary>A key's version is the log index of its last write, so the message tells a late write from a lost one.</summary>
     public void AssertSameData(ServerBackup later)
     {
@@ -43,6 +46,24 @@ internal sealed class ServerBackup
         var (before, after) = (ListKeys(), later.ListKeys());
         Assert.Fail($"The {part} differ. Only at index {_index}: {string.Join(", ", before.Except(after).Take(ListedKeysMax))}. "
             + $"Only at index {later._index}: {string.Join(", ", after.Except(before).Take(ListedKeysMax))}.");
+    }
+
+    /// <summary>Servers log the progress of indexing at any time, so only the definitions of indexes are compared.</summary>
+    private void Add(int database, Item item)
+    {
+        var isSystem = database == Databases.ScriptDatabase;
+        if (isSystem && item.Key.SequenceEqual(IndexTable.Name)) AddIndexes(((CollectionItem)item).Elements);
+        else if (!isSystem || !item.Key.SequenceEqual(IndexDebt.Name)) _digest.AddItems(database, [item]);
+    }
+
+    private void AddIndexes(Tree table)
+    {
+        for (var cursor = table.First; cursor.IsFound; cursor.MoveNext())
+        {
+            var entry = new IndexEntry(cursor.Value);
+            _digest.AddItem(Databases.ScriptDatabase, StateDigest.Append(0, cursor.Key, entry.Shared));
+            if (entry is { IsAlias: false, IsBuilding: false }) BuiltIndexes.Add(Encoding.Latin1.GetString(NameTree.At(cursor)));
+        }
     }
 
     private List<string> ListKeys()
