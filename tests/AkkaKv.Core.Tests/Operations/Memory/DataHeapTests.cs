@@ -36,6 +36,7 @@ public sealed class DataHeapTests(ITestOutputHelper output)
             "100× HSET h ‹3000:%:§ «80:v»› | 70× HDEL h ‹3000:%:§›",
             "100× RPUSH l ‹1000:«80:a» «80:b» «80:b»› | 100× LREM l 2000 «80:b»",
             "100000× HSETEX h% EX 100 FIELDS 1 f v | 70000× DEL h%",
+            "100000× XADD x %-1 job «1000:j» ; 100000× XADD x %-2 event «60:e» | 100000× XDELEX x IDS 1 %-1",
             "100× SETRANGE s% 100000 x ; 100× APPEND s% x",
             "100000× XADD x %-1 f v | XGROUP CREATE x g 0 | 100× XREADGROUP GROUP g c% COUNT 1000 STREAMS x >",
             "JSON.SET j $ {} | 100× JSON.SET j $.n% {«3000:\"name§\":§,»\"z\":0}",

@@ -187,6 +187,46 @@ public sealed class TreeTests
         foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
+    /// <summary>The estimate of a tree's memory allows for one page in about 700 bytes.</summary>
+    [Theory]
+    [InlineData(10, 1_000, 1)]
+    [InlineData(10, 1_000, 20)]
+    [InlineData(10, 10, 30)]
+    [InlineData(260, 260, 2)]
+    public void Removals_of_any_kind_leave_no_run_of_small_pages(int keptBytes, int removedBytes, int gap)
+    {
+        const int Kept = 600;
+        var builder = new TreeBuilder();
+        var keys = Enumerable.Range(0, Kept * (gap + 1)).Select(static i => TestLog.Bytes($"{i:000000}")).ToList();
+        var removed = Enumerable.Range(0, keys.Count).Where(i => i % (gap + 1) != 0).ToList();
+        for (var i = 0; i < keys.Count; i++) builder.TryAdd(keys[i], new byte[i % (gap + 1) == 0 ? keptBytes : removedBytes], true);
+        var (full, writer) = (builder.Complete(), new TreeWriter());
+        writer.Acquire();
+
+        Tree[] results =
+        [
+            removed.Aggregate(full, (tree, i) => tree.Find(keys[i]).Remove()),
+            removed.OrderBy(static i => i * 7919 % 1009).Aggregate(full, (tree, i) => tree.Find(keys[i]).Remove()),
+            Enumerable.Range(1, Kept).Aggregate(full, (tree, i) => tree.At(i).RemoveTo(tree.At(i + gap))),
+            removed.Chunk(7).Aggregate(full, RemoveTogether),
+            full.Without([.. removed]),
+            removed.Aggregate(full, (tree, i) => tree.Remove(keys[i], writer)), // This changes the full tree in place.
+        ];
+
+        Assert.All(results, static tree =>
+        {
+            Assert.Equal(Kept, tree.Count);
+            Assert.InRange(tree.Bytes / PagesOf(tree.Root), Page.BytesMax * 3 / 8, Page.BytesMax);
+        });
+
+        Tree RemoveTogether(Tree tree, int[] indexes)
+        {
+            using var edit = new TreeEdit(indexes.Length);
+            foreach (var i in indexes) edit.Remove(keys[i]);
+            return edit.ApplyTo(tree);
+        }
+    }
+
     /// <summary>Ascending and descending insertions both leave full pages.</summary>
     [Theory]
     [InlineData(1)]

@@ -4,7 +4,12 @@ namespace AkkaKv.Core.State.Collections;
 internal sealed class TreeBuilder
 {
     private readonly byte[] _page = new byte[Page.BytesMax];
+
+    /// <summary>The pages after those of <see cref="_nodes"/>. A list of all pages would take up to a sixth of the tree's memory.</summary>
     private readonly List<Child> _pages = [];
+
+    /// <summary>The full nodes of the lowest level; null before the first.</summary>
+    private List<Child>? _nodes;
     private int _length;
 
     /// <summary>The offset of the last element in the current page; -1 before the first element.</summary>
@@ -37,7 +42,7 @@ internal sealed class TreeBuilder
         if (length > _page.Length - _length) ClosePage();
         if (length > _page.Length)
         {
-            _pages.Add(Next(Page.Join([], key, value, [])));
+            AddPage(Page.Join([], key, value, []));
         }
         else
         {
@@ -56,7 +61,7 @@ internal sealed class TreeBuilder
     {
         if (isOrdered && !IsInOrder(Count > 0 ? LastKey : [], Page.KeyAt(page, 0))) return false;
         ClosePage();
-        _pages.Add(Next(page));
+        AddPage(page);
         Bytes += page.Length;
         Count++;
         return true;
@@ -66,12 +71,12 @@ internal sealed class TreeBuilder
     public Tree Complete()
     {
         ClosePage();
-        var level = _pages;
+        _nodes?.Add(NodeOf(_pages, 0));
+        var level = _nodes ?? _pages;
         while (level.Count > 1)
         {
             var above = new List<Child>();
-            for (var i = 0; i < level.Count; i += TreeSplicer.ChildrenMax)
-                above.Add(Child.Of(level.GetRange(i, Math.Min(TreeSplicer.ChildrenMax, level.Count - i)).ToArray()).At(level[i]));
+            for (var i = 0; i < level.Count; i += TreeSplicer.ChildrenMax) above.Add(NodeOf(level, i));
             level = above;
         }
 
@@ -92,7 +97,7 @@ internal sealed class TreeBuilder
         if (indexes.IsEmpty || indexes[0] >= index + child.Count)
         {
             ClosePage();
-            TreeSplicer.AddOrMerge(Next(child), _pages);
+            AddPage(child);
             (Bytes, Count, index) = (Bytes + page.Length, Count + child.Count, index + child.Count);
             return;
         }
@@ -112,7 +117,7 @@ internal sealed class TreeBuilder
         if (element.Length > _page.Length - _length) ClosePage();
         if (element.Length > _page.Length)
         {
-            _pages.Add(Next(element.ToArray()));
+            AddPage(element.ToArray());
         }
         else
         {
@@ -128,15 +133,23 @@ internal sealed class TreeBuilder
     private void ClosePage()
     {
         if (_length == 0) return;
-        TreeSplicer.AddOrMerge(Next(_page[.._length]), _pages);
+        AddPage(_page[.._length]);
         _length = 0;
     }
 
-    private Child Next(byte[] page) => Next(Child.Of(page));
+    private void AddPage(byte[] page) => AddPage(Child.Of(page));
 
-    private Child Next(in Child child)
+    private void AddPage(in Child page)
     {
-        var key = Page.KeyAt((byte[])child.Node, 0);
-        return _pages.Count == 0 || key.IsEmpty ? child : child.Between(Page.LastKeyOf((byte[])_pages[^1].Node), key);
+        var key = Page.KeyAt((byte[])page.Node, 0);
+        var needsSeparator = _pages.Count > 0 && !key.IsEmpty;
+        TreeSplicer.AddOrMerge(needsSeparator ? page.Between(Page.LastKeyOf((byte[])_pages[^1].Node), key) : page, _pages);
+        if (_pages.Count <= TreeSplicer.ChildrenMax) return;
+        (_nodes ??= []).Add(NodeOf(_pages, 0));
+        _pages.RemoveRange(0, TreeSplicer.ChildrenMax);
     }
+
+    /// <summary>Returns a node with as many children as fit, from an index on.</summary>
+    private static Child NodeOf(List<Child> level, int first) =>
+        Child.Of(level.GetRange(first, Math.Min(TreeSplicer.ChildrenMax, level.Count - first)).ToArray()).At(level[first]);
 }

@@ -52,7 +52,7 @@ internal static class TreeRangeRemover
     {
         var front = step.Children.AsSpan(0, step.Index);
         if (child is null) return front.IsEmpty ? null : Child.Of(front.ToArray());
-        return Child.Of([.. front, child.Value.At(step.Children[step.Index])]);
+        return Child.Of(TreeSplicer.Join(front, [child.Value.At(step.Children[step.Index])]));
     }
 
     /// <summary>Returns <paramref name="child"/> followed by the part of a node after the path; null if that is empty.</summary>
@@ -60,7 +60,7 @@ internal static class TreeRangeRemover
     {
         var back = step.Children.AsSpan(step.Index + 1);
         if (child is null) return back.IsEmpty ? null : Child.Of(back.ToArray());
-        return Child.Of([child.Value.At(step.Children[step.Index]), .. back]);
+        return Child.Of(TreeSplicer.Join([child.Value.At(step.Children[step.Index])], back));
     }
 
     private static long BytesBetween(in TreeCursor from, in TreeCursor to, int fork)

@@ -11,8 +11,14 @@ internal static class TreeSplicer
     /// <summary>The maximum number of children of an inner node.</summary>
     public const int ChildrenMax = 16;
 
-    /// <summary>A page below this size is merged with a neighbour if the result fits.</summary>
-    private const int SmallPageBytes = Page.BytesMax / 4;
+    /// <summary>
+    /// Neighbours are merged if they fit into these sizes, which leave room before the next split. That keeps the overhead of pages close
+    /// to <see cref="HeapSize.OfTree"/>, whatever has been removed.
+    /// </summary>
+    private const int MergedBytesMax = Page.BytesMax * 3 / 4, MergedChildrenMax = ChildrenMax * 3 / 4;
+
+    /// <summary>A page that shrinks in place checks its neighbours only at multiples of this size, which spares cache misses.</summary>
+    private const int MergeStepBytes = 64;
 
     /// <summary>The maximum number of elements in a list page that exceeds <see cref="Page.BytesMax"/>.</summary>
     private const int LongPageElementsMax = 31;
@@ -23,7 +29,13 @@ internal static class TreeSplicer
     public static bool KeepsShape(in TreeCursor cursor, int growth)
     {
         var length = cursor.CurrentPage.Length + growth;
-        return length > 0 && length <= BytesMaxAt(cursor) && (growth >= 0 || cursor.Depth == 0 || length >= SmallPageBytes);
+        if (length <= 0 || length > BytesMaxAt(cursor)) return false;
+        if (cursor.Depth == 0 || length >= MergedBytesMax || length / MergeStepBytes >= cursor.CurrentPage.Length / MergeStepBytes)
+            return true;
+        var (pages, index) = cursor[cursor.Depth - 1];
+        return !FitsBeside(index - 1) && !FitsBeside(index + 1);
+
+        bool FitsBeside(int other) => (uint)other < pages.Length && length + SizeOf(pages[other]) <= MergedBytesMax;
     }
 
     /// <summary>
@@ -75,12 +87,18 @@ internal static class TreeSplicer
         return root;
     }
 
-    /// <summary>Appends a child, or merges it with the last one if either is small and the result would not soon be split again.</summary>
+    /// <summary>Appends a child, or merges it with the last one if both fit.</summary>
     public static void AddOrMerge(in Child child, List<Child> siblings)
     {
-        if (siblings is [.., var last] && (IsSmall(last) || IsSmall(child)) && TryMerge(last, child, out var merged)) siblings[^1] = merged;
+        if (siblings is [.., var last] && TryMerge(last, child, out var merged)) siblings[^1] = merged;
         else siblings.Add(child);
     }
+
+    /// <summary>Concatenates two runs of siblings, and merges the two that meet if both fit.</summary>
+    public static Child[] Join(ReadOnlySpan<Child> left, ReadOnlySpan<Child> right) =>
+        !left.IsEmpty && !right.IsEmpty && TryMerge(left[^1], right[0], out var merged)
+            ? [.. left[..^1], merged, .. right[1..]]
+            : [.. left, .. right];
 
     /// <summary>
     /// Replaces <paramref name="count"/> children of a node with the parts. On return, the parts hold the replacement for the node itself:
@@ -89,15 +107,13 @@ internal static class TreeSplicer
     public static void Splice(Child[] children, int index, int count, ref Parts parts)
     {
         var (from, to) = (index, index + count);
-        if (parts.Count > 0)
+        var hasOnlyGrown = (count, parts.Count) == (1, 1) && SizeOf(parts.Span[0]) >= SizeOf(children[index]);
+        if (parts.Count > 0) parts.Span[0] = parts.Span[0].At(children[index]);
+        else if (from > 0) parts.Add(children[--from]); // It meets the child after the gap.
+        if (parts.Count > 0 && !hasOnlyGrown)
         {
-            ref var first = ref parts.Span[0];
-            first = first.At(children[index]);
-            if (parts.Count == 1 && IsSmall(first))
-            {
-                if (from > 0 && TryMerge(children[from - 1], first, out var merged)) (first, from) = (merged, from - 1);
-                else if (to < children.Length && TryMerge(first, children[to], out merged)) (first, to) = (merged, to + 1);
-            }
+            if (from > 0 && TryMerge(children[from - 1], parts.Span[0], out var merged)) (parts.Span[0], from) = (merged, from - 1);
+            if (to < children.Length && TryMerge(parts.Span[^1], children[to], out merged)) (parts.Span[^1], to) = (merged, to + 1);
         }
 
         var all = new Child[children.Length - (to - from) + parts.Count];
@@ -128,8 +144,8 @@ internal static class TreeSplicer
             ? Page.OnlyPageBytesMax
             : Page.BytesMax;
 
-    private static bool IsSmall(in Child child) =>
-        Child.ChildrenOf(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;
+    /// <summary>Returns the bytes of a page, or the number of children of a node.</summary>
+    private static int SizeOf(in Child child) => Child.ChildrenOf(child.Node)?.Length ?? ((byte[])child.Node).Length;
 
     /// <summary>Merges two siblings if the result would not soon be split again.</summary>
     public static bool TryMerge(in Child left, in Child right, out Child merged)
@@ -138,16 +154,14 @@ internal static class TreeSplicer
         if (left.Node is byte[] page)
         {
             var next = (byte[])right.Node;
-            if (page.Length + next.Length > Page.BytesMax * 3 / 4) return false;
+            if (page.Length + next.Length > MergedBytesMax) return false;
             merged = Child.Of(Page.Join(page, next)).At(left);
             return true;
         }
 
         var (children, others) = ((Child[])left.Node, (Child[])right.Node);
-        if (children.Length + others.Length > ChildrenMax * 3 / 4) return false;
-        Child[] all = [.. children, .. others];
-        all[children.Length] = others[0].At(right);
-        merged = Child.Of(all).At(left);
+        if (children.Length + others.Length > MergedChildrenMax) return false;
+        merged = Child.Of(Join(children, [others[0].At(right), .. others.AsSpan(1)])).At(left);
         return true;
     }
 
