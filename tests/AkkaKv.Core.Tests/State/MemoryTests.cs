@@ -88,6 +88,24 @@ public sealed class MemoryTests
         Assert.Equal(empty, log.State.MemoryBytes, tolerance: 1_000L);
     }
 
+    [Fact]
+    public void Addresses_of_deleted_objects_count_as_unused_until_the_last_object_is_gone()
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        string[] keys = [.. Enumerable.Range(0, 5_000).Select(static key => $"{key}")];
+        for (var round = 0; round < 2; round++)
+        {
+            foreach (var key in keys) log.Do("XADD", key, "*", "field", "value");
+            var heap = log.State.TableOf(0)!.Heap;
+            foreach (var key in keys[1..]) Assert.Equal("1", log.Do("DEL", key));
+            Assert.InRange(heap.UnusedBytes, 11 * keys.Length, 13 * keys.Length);
+
+            log.Do("DEL", keys[0]);
+            log.Do("DEL", "absent");
+            Assert.Equal(0, heap.UnusedBytes);
+        }
+    }
+
     /// <summary>Retries the measurement, because the runtime trims its array pools after a minute of disuse, which distorts it.</summary>
     private static void AssertEstimateMatchesHeap(Func<KeyValueState> fill)
     {

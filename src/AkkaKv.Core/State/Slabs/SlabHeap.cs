@@ -19,6 +19,12 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// <summary>The cost of copying a slab, in the bytes of the budget for moves.</summary>
     private const int DetachBytes = SlabArray<byte>.SlabBytesMax;
 
+    /// <summary>An empty cell of <see cref="_objects"/>, and its entry in <see cref="_freeObjects"/>.</summary>
+    private const int FreeAddressBytes = sizeof(long) + sizeof(int);
+
+    /// <summary>The most free addresses that a heap without objects keeps.</summary>
+    private const int RetainedAddressesMax = 1024;
+
     private readonly object _identity = new();
     private readonly SizeClass?[] _classes = new SizeClass?[SizeClass.Count];
     private readonly SlabArray<Item?> _objects = new(blockLength: 1);
@@ -27,13 +33,15 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// <summary>The classes that have become sparse since they were last compacted.</summary>
     private readonly List<SizeClass> _sparse = [];
 
+    private long _unusedSlabBytes;
+
     public ReuseRules Rules => rules;
 
     /// <summary>The size of the slabs of all records, in bytes.</summary>
     public long SlabBytes => _classes.Sum(static sizeClass => sizeClass?.CapacityBytes ?? 0);
 
-    /// <summary>The sum of <see cref="SizeClass.UnusedBytes"/>, which depends on this server's history. For any thread.</summary>
-    public long UnusedBytes { get; private set; }
+    /// <summary>Unused ends of slabs and free addresses of objects, which depend on this server's history. For any thread.</summary>
+    public long UnusedBytes => _unusedSlabBytes + ((long)FreeAddressBytes * _freeObjects.Count);
 
     /* Readers. */
 
@@ -92,7 +100,7 @@ internal sealed class SlabHeap(ReuseRules rules)
         var number = header.Class;
         if (_classes[number] is not { } sizeClass) Volatile.Write(ref _classes[number], sizeClass = new SizeClass(number));
         var (unused, address) = (sizeClass.UnusedBytes, new BlockAddress(number, sizeClass.Allocate()));
-        UnusedBytes += sizeClass.UnusedBytes - unused;
+        _unusedSlabBytes += sizeClass.UnusedBytes - unused;
         return address;
     }
 
@@ -135,6 +143,7 @@ internal sealed class SlabHeap(ReuseRules rules)
         {
             Volatile.Write(ref _objects[address.Index][0], null);
             _freeObjects.Push(address.Index);
+            if (_freeObjects.Count == _objects.Count && _objects.Count > RetainedAddressesMax) ReleaseAddresses();
             return;
         }
 
@@ -158,7 +167,7 @@ internal sealed class SlabHeap(ReuseRules rules)
         {
             var unused = _sparse[i].UnusedBytes;
             if (!hasHolds || _sparse[i].IsVerySparse) budget = Compact(_sparse[i], table, budget, hasHolds);
-            UnusedBytes += _sparse[i].UnusedBytes - unused;
+            _unusedSlabBytes += _sparse[i].UnusedBytes - unused;
             if (!_sparse[i].IsSparse) _sparse.RemoveAt(i);
         }
 
@@ -202,6 +211,12 @@ internal sealed class SlabHeap(ReuseRules rules)
         }
 
         return budget;
+    }
+
+    private void ReleaseAddresses()
+    {
+        while (_freeObjects.TryPop(out _)) _objects.RemoveLast();
+        _freeObjects.TrimExcess();
     }
 
     private Span<byte> BlockAt(BlockAddress address) => _classes[address.Class]![address.Index];
