@@ -20,7 +20,7 @@ internal sealed class TreeBuilder
     /// <summary>The <see cref="Tree.Bytes"/> of the elements so far.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Builds a tree without the elements at the given ascending indexes. Unaffected pages are shared.</summary>
+    /// <summary>Builds a tree without the elements at the given ascending indexes. It shares the pages that stay as they are.</summary>
     public static Tree Without(Tree tree, ReadOnlySpan<long> indexes)
     {
         var rest = new TreeBuilder();
