@@ -172,8 +172,8 @@ internal sealed class CommandProcessor : IDisposable
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
                 return _current.Fail(StatusErrors.For(Call.Status, _gateway.View));
-            case Continuation.AfterSlowRead when _reads is { Outcome: ReadOutcome.Escalate, HasFailedAttempt: true }:
-                Meter.EndReservation(); // The read may wait long for its permit.
+            case Continuation.AfterSlowRead when _reads is { Outcome: ReadOutcome.Escalate or ReadOutcome.Restart, HasFailedAttempt: true }:
+                Meter.EndReservation(); // The read may wait long for its permit, or for memory that other such reads hold.
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
                 return Follow(_reads.Outcome, isTimed: true);

@@ -480,7 +480,8 @@ internal sealed class ReadExecutor : IDisposable
         var log = new ChangeLog(_gateway.View.State, _gateway.Log, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
         var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies);
         _memory.NeededBytes = log.NeededBytes;
-        if (log.NeededBytes > 0)
+        HasFailedAttempt = log.NeededBytes > 0;
+        if (HasFailedAttempt)
             return ReadOutcome.Restart;
         _requests.Rewritten = rest ?? _requests.Rewritten;
         var blocking = _context.Client.Blocking;

@@ -341,6 +341,22 @@ public sealed class ReservationTests : IDisposable
     }
 
     [Fact]
+    public void Read_waits_for_a_larger_allowance_without_the_one_that_was_too_small()
+    {
+        var reader = Fixture.Connect();
+        reader.Require("SET", "k", Value);
+        var request = HoldLongWrite(Fixture.Connect(), 3 * MiB / 2);
+
+        reader.Send("XRANGE akkakv:changes - +\r\n");
+        Assert.True(SpinWait.SpinUntil(() => Memory.Reservations.HasWaiting, RawClient.Timeout));
+        var waiting = Assert.Single(Fixture.Context.Clients.All, static client => client.Memory.IsWaiting);
+        Assert.InRange(waiting.Memory.ReservedBytes, 0, MiB / 8);
+
+        request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
+        Assert.Single(reader.Read().Items);
+    }
+
+    [Fact]
     public void Subscriptions_that_fill_the_memory_leave_room_for_connections_and_short_commands()
     {
         var (subscriber, reply) = (Fixture.Connect(), "");
@@ -394,10 +410,10 @@ public sealed class ReservationTests : IDisposable
     private GatewayFixture Open(Func<GatewaySettings, GatewaySettings> change) => _fixture = new GatewayFixture(change);
 
     /// <summary>Sends a write that takes most of the memory, and returns it without a reply.</summary>
-    private ClientRequest HoldLongWrite(RawClient client)
+    private ClientRequest HoldLongWrite(RawClient client, int valueBytes = 3 * MiB)
     {
         using var held = Fixture.Replica.LargeSubmissions = [];
-        client.Send(RawClient.Wire("SET", "a", Value));
+        client.Send(RawClient.Wire("SET", "a", Value[..valueBytes]));
         Assert.True(held.TryTake(out var request, RawClient.Timeout));
         Fixture.Replica.LargeSubmissions = null;
         return request;
