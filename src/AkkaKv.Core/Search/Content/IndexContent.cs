@@ -40,8 +40,8 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>The number of the first field's tree.</summary>
     private const int FirstField = (int)IndexTree.Missing + 1;
 
-    /// <summary>A block of postings has about this many, and repeats their term.</summary>
-    private const int PostingsPerTerm = 24;
+    /// <summary>A block of postings repeats their term. It has between half and one and a half times this many.</summary>
+    private const int PostingsPerTerm = 32;
 
     /// <summary>The estimate of a posting includes this many bytes of its term.</summary>
     private const int ShortTermBytes = 16;

@@ -12,7 +12,7 @@ internal static class PostingLists
     private const int BlockPostingsMax = 48;
 
     /// <summary>A shorter block is merged into the next one.</summary>
-    private const int BlockPostingsMin = BlockPostingsMax / 4;
+    private const int BlockPostingsMin = BlockPostingsMax / 3;
 
     private const int SuffixBytes = 1 + DocumentId.Bytes;
     private const int StackKeyBytes = 128;
