@@ -15,8 +15,8 @@ namespace AkkaKv.Core.State.Collections;
 /// <param name="Generation">The <see cref="Child.Generation"/> of the root.</param>
 internal readonly record struct Tree(object? Root, long Bytes, long Generation = 0)
 {
-    /// <summary>The number of pages that a rebuild can reuse in the time that removing one element takes.</summary>
-    private const int PagesPerRemoval = 16;
+    /// <summary>A rebuild copies every node, so it is used only if the removals have paid for that: one for this many pages.</summary>
+    private const int PagesPerRemoval = 4;
 
     public bool IsEmpty => Root is null;
 
