@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaKv.Core;
 
 /// <summary>
@@ -61,6 +63,7 @@ internal sealed class HeapTable
     public long LimitOf(HeapShare share) => LimitOf(share, UsedOf(HeapShare.Data));
 
     /// <summary>Returns the limit of a share beside data of this size.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // Each request asks, and the share is a constant.
     public long LimitOf(HeapShare share, long dataBytes)
     {
         var unused = Math.Max(0, Limit.DataBytes - dataBytes);

@@ -204,6 +204,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The logged memory limits as of the last applied request; null until the leader's server has logged any.</summary>
     internal MemoryLimits? MemoryLimits => Parts.MemoryLimits.Published?.Value;
 
+    /// <summary>Tests <see cref="MemoryLimits"/> without copying them.</summary>
+    internal bool HasMemoryLimits => Parts.MemoryLimits.Published is not null;
+
     /// <summary>
     /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
     /// </summary>

@@ -45,7 +45,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     /// <summary>
     /// Returns this server's limit for a large command (rule R27). Logged limits lower it only when the command is applied.
     /// </summary>
-    public long CommandBytesMax(KeyValueState state) => state.MemoryLimits is null
+    public long CommandBytesMax(KeyValueState state) => !state.HasMemoryLimits
         ? Math.Min(settings.CommandMemoryBytesMax, _own.Heap.CommandBytesBeside(state.MemoryBytes - state.Uploads.MemoryBytes))
         : settings.CommandMemoryBytesMax;
 

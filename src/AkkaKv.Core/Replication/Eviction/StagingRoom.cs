@@ -37,7 +37,7 @@ internal static class StagingRoom
         if (state.Shard?.Incoming is null) return use.Max > 0 && use.Bytes >= MaxForRestore(use.Max, state.DataBytes);
 
         // Below level 7, the end of a move holds its records twice, and it cannot be refused. One slot may be of any size.
-        if (state.MemoryLimits is null && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
+        if (!state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
         if (use.Max == 0) return false;
         return use.Evicts && KeyEvictor.CandidatesIn(state, use.Policy) > 0
             ? use.Bytes >= use.Max && state.StagedBytes >= use.Max / MemoryUse.MoveEvictionDivisor

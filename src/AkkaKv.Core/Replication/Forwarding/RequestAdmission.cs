@@ -56,7 +56,7 @@ internal sealed class RequestAdmission(
 
     private KeyValueState State => applier.State;
 
-    private bool IsEnforced => State.MemoryLimits is not null;
+    private bool IsEnforced => State.HasMemoryLimits;
 
     private Instant ServiceTime => applier.ServiceClock.At(clock.Now);
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -10,7 +12,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
 {
     private const int CapacityMin = 4;
 
-    /// <summary>The array shrinks when it exceeds its <see cref="Capacity"/> by that divided by this number.</summary>
+    /// <summary>The array shrinks when it exceeds its <see cref="NewCapacity"/> by that divided by this number.</summary>
     private const int SurplusDivisor = 8;
 
     private const long AddressMask = (1L << BlockAddress.BitCount) - 1;
@@ -37,7 +39,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     public int Changes => Volatile.Read(ref _changes);
 
     /// <summary>The length of a new array, which is half full after one more insertion.</summary>
-    private int Capacity => Math.Max(CapacityMin, 2 * (Count + 1));
+    private int NewCapacity => Math.Max(CapacityMin, 2 * (Count + 1));
 
     /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
     /// <param name="view">The instance to use for the view of a record; null to allocate one.</param>
@@ -170,14 +172,20 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
         }
 
         CountChange();
-        if (cells.Length > Capacity + (Capacity / SurplusDivisor) + CapacityMin) Rebuild();
+        if (cells.Length > NewCapacity + (NewCapacity / SurplusDivisor) + CapacityMin) Rebuild();
     }
 
     /// <summary>
-    /// Returns the first cell of a probe, from the bits of the hash that a cell keeps. Scaling instead of the remainder would order the
-    /// keys alike in arrays of all lengths, and loading them in that order would crowd them into one run.
+    /// Returns the first cell of a probe, from the bits of the hash that a cell keeps. Each length scrambles them differently. Otherwise
+    /// keys would have one order in all arrays, and loading them in that order would crowd them into one run.
     /// </summary>
-    private static int HomeOf(ulong hash, long[] cells) => (int)(HashIn(CellOf(hash, default)) % (uint)cells.Length);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int HomeOf(ulong hash, long[] cells)
+    {
+        var length = (uint)cells.Length;
+        var scrambled = unchecked(HashIn(CellOf(hash, default)) * (((length * 0x9E3779B1) + 0x85EBCA6B) | 1));
+        return (int)(((ulong)scrambled * length) >> 32);
+    }
 
     private static int After(int index, long[] cells) => index + 1 == cells.Length ? 0 : index + 1;
 
@@ -220,7 +228,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     /// <summary>Copies the cells to a new array. The old one stays intact for concurrent readers.</summary>
     private void Rebuild()
     {
-        var cells = new long[Capacity];
+        var cells = new long[NewCapacity];
         foreach (var cell in _cells)
         {
             if (cell is Empty or Tombstone) continue;
