@@ -44,7 +44,7 @@ internal sealed class GatewayContext
         (View, KeyValue, Time) = (view, keyValue, settings.Time);
         Clients = new ClientRegistry(Time);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
-        CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
+        UsersMonitor = new UsersMonitor(view, keyValue, 2 * settings.RequestTimeout);
         ClientMemory = new ClientMemory(settings, Clients);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
@@ -97,7 +97,7 @@ internal sealed class GatewayContext
 
     public ClientRegistry Clients { get; }
 
-    public CatchUpProgress CatchUp { get; }
+    public UsersMonitor UsersMonitor { get; }
 
     public ClientMemory ClientMemory { get; }
 
@@ -110,9 +110,6 @@ internal sealed class GatewayContext
 
     /// <summary>The ACL users: the replicated list, or the configured one until an ACL command changes it.</summary>
     public UserList Users => View.State.Users ?? Settings.Users;
-
-    /// <summary>True if clients must wait for a change of users that is in the log, and may be in effect on other servers.</summary>
-    public bool AwaitsUserChange => View.State.AreUsersChanging && !CatchUp.IsOverdue;
 
     /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
     public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;

@@ -4,7 +4,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Core;
-using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.Graphs;
@@ -47,9 +47,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly PrimaryAnnouncer _primaries;
     private readonly GraphBuilder _graphBuilder;
     private readonly MemorySweeper _memory;
+    private readonly AccessSweeper _access;
     private ClientLoopGroup? _loops;
-    private UserList? _users;
-    private bool _hasCaughtUp;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
     private IChangeListener[] _changeListeners = [];
@@ -64,6 +63,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
         _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
         _memory = new MemorySweeper(_gateway);
+        _access = new AccessSweeper(_gateway);
         settings.Heap.EvictClients = _memory.Sweep;
         _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
@@ -348,30 +348,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.ShardChannels.Check();
         if (_gateway.CrossShardMessages.TakeDroppedCount() is > 0 and var dropped)
             _log.Warning("{0} messages to or from other shards missed some servers, because this shard is overloaded", dropped);
-        if (_users != _gateway.Users)
-        {
-            _users = _gateway.Users;
-            SignalAll(ClientSignals.UsersChanged);
-        }
-
-        if (!_hasCaughtUp)
-            CheckCatchUp(now);
+        _access.Sweep(_connections.Values.Select(static connection => connection.Client), now);
         _primaries.Check();
         OnRefreshSentinel();
-    }
-
-    /// <summary>
-    /// Resumes the subscribers whose messages have waited for <see cref="CatchUpProgress.AwaitsUsers"/>. Early logins are checked as soon
-    /// as the server has caught up, because an idle client would otherwise be judged by passwords that are set later.
-    /// </summary>
-    private void CheckCatchUp(long now)
-    {
-        _gateway.CatchUp.Sweep(now);
-        _hasCaughtUp = _gateway.CatchUp.IsComplete;
-        if (_hasCaughtUp)
-            SignalAll(ClientSignals.UsersChanged);
-        foreach (var connection in _connections.Values.Where(static connection => connection.Client.Messages?.Count > 0))
-            connection.Signal(ClientSignals.Message);
     }
 
     /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>

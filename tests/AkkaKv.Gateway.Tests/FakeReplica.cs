@@ -153,6 +153,11 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Roster = Roster,
     };
 
+    /// <summary>While true, sessions must ask the replica actor for the users.</summary>
+    public bool MustReadUsers { get; set; }
+
+    public bool HasCurrentUsers => !MustReadUsers && !State.AreUsersChanging;
+
     public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => TryBorrow(key, read, null, database);
 
     public bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database)

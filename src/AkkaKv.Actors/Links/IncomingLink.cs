@@ -36,6 +36,7 @@ internal sealed class IncomingLink : IDisposable
     public bool IsInquiry { get; init; }
 
     /// <summary>Serves requests until the sender is no longer admitted.</summary>
+    /// <param name="isAdmitted">Checks the sender against the directory. Several threads call it.</param>
     /// <exception cref="IOException">The connection has ended.</exception>
     public async Task ServeAsync(Func<bool> isAdmitted)
     {
@@ -50,7 +51,7 @@ internal sealed class IncomingLink : IDisposable
             // A server that is cut off from its shard would hold a call for seconds, while another one can execute it.
             if (isOpen && _view.Status.Ready && Volatile.Read(ref _pendingBytes) < PendingBytesMax)
             {
-                _ = ReplyAsync(id, request);
+                _ = ReplyAsync(id, request, isAdmitted);
                 continue;
             }
 
@@ -65,15 +66,18 @@ internal sealed class IncomingLink : IDisposable
         _heartbeats.Dispose();
     }
 
-    private async Task ReplyAsync(int id, LinkFrame request)
+    private async Task ReplyAsync(int id, LinkFrame request, Func<bool> isAdmitted)
     {
         var bytes = request.Payload.Length + RequestOverheadBytes;
         Interlocked.Add(ref _pendingBytes, bytes);
         var isQuery = request.Kind is LinkFrameKind.Query or LinkFrameKind.QuickQuery;
-        var hasTurn = isQuery && await _queries.TryEnterAsync(request).ConfigureAwait(false);
+        var isAllowed = await _handler.CatchUpAsync().ConfigureAwait(false) && isAdmitted();
+        var hasTurn = isAllowed && isQuery && await _queries.TryEnterAsync(request).ConfigureAwait(false);
         try
         {
-            var reply = isQuery && (!hasTurn || _isClosed) ? QueryQueue.Busy : await ExecuteAsync(request).ConfigureAwait(false);
+            var reply = !isAllowed ? Unavailable
+                : isQuery && (!hasTurn || _isClosed) ? QueryQueue.Busy
+                : await ExecuteAsync(request).ConfigureAwait(false);
             await _channel.WriteAsync(id, reply).ConfigureAwait(false);
         }
         catch (Exception failure)

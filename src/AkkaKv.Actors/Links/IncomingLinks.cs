@@ -62,13 +62,11 @@ internal sealed class IncomingLinks(
         bool IsStillAdmitted()
         {
             var shard = view.State.Shard;
-            if (!ReferenceEquals(shard, admittedBy))
-            {
-                var isAdmitted = LinkAdmission.Judge(hello, shard, certificate) == LinkVerdict.Accepted;
-                admittedBy = isAdmitted && (hello.IsInquiry || ClusterOf(shard) == listedAtFirst) ? shard : null;
-            }
-
-            return admittedBy is not null;
+            if (shard is not null && ReferenceEquals(shard, admittedBy)) return true;
+            var isAdmitted = LinkAdmission.Judge(hello, shard, certificate) == LinkVerdict.Accepted
+                && (hello.IsInquiry || ClusterOf(shard) == listedAtFirst);
+            if (isAdmitted) admittedBy = shard;
+            return isAdmitted;
         }
 
         ClusterId? ClusterOf(ShardState? shard) => shard?.Directory.Shards.ElementAtOrDefault(hello.From)?.Cluster;

@@ -40,6 +40,9 @@ internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byt
 /// <summary>Executes the requests of other shards on this server. Called on any thread.</summary>
 internal interface ILinkHandler
 {
+    /// <summary>Waits until this server's state is current enough to admit a sender (rule R36). Returns false if it is not.</summary>
+    ValueTask<bool> CatchUpAsync();
+
     /// <summary>Submits a command to this server's replica, and returns the reply frame. The bytes have not been validated.</summary>
     Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command);
 

@@ -10,6 +10,9 @@ internal enum ReadScope : byte
 
     /// <summary>Several keys or all of them, at one instant: MGET, DBSIZE, KEYS, SCAN.</summary>
     WholeStore,
+
+    /// <summary>The ACL users (rule R36).</summary>
+    Users,
 }
 
 /// <summary>
@@ -25,6 +28,15 @@ internal sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, ICli
     public ReadOnlyMemory<byte> Key { get; } = key;
 
     public IClientReadSink Sink { get; } = sink;
+
+    /// <summary>True if the read is refused after the length of a lease, instead of the request timeout.</summary>
+    public bool IsBrief { get; init; }
+
+    /// <summary>
+    /// The leader's read index (rule R8). The replica sets it if it has asked the leader. A second read for the same command may bring it
+    /// along, which saves that round trip.
+    /// </summary>
+    public LogIndex? ReadIndex { get; set; }
 }
 
 /// <summary>Receives the result of a read. Exactly one method is called, once, and it must not throw.</summary>

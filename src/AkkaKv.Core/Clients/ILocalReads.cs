@@ -7,6 +7,12 @@ namespace AkkaKv.Core;
 /// </summary>
 public interface ILocalReads
 {
+    /// <summary>
+    /// True if <see cref="KeyValueState.Users"/> has every change that was visible anywhere before this call (rule R36). Otherwise the
+    /// caller sends a <see cref="ClientRead"/> for the users.
+    /// </summary>
+    internal bool HasCurrentUsers => TryRead(0, static (_, _) => { });
+
     /// <summary>Looks up one key.</summary>
     /// <param name="key">The key.</param>
     /// <param name="read">

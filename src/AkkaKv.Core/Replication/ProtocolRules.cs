@@ -67,6 +67,9 @@ internal class ProtocolRules
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
 
+    /// <summary>R36: only a lease shows that the log has every change of users, and only applied changes are in the state.</summary>
+    public virtual bool AreUsersCurrent(bool holdsLease, bool areChanging) => holdsLease && !areChanging;
+
     /// <summary>R8: the marks show which keys change up to a read index only if this log matches the leader's that far.</summary>
     public virtual bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) => readIndex <= received;
 

@@ -76,7 +76,7 @@ internal sealed class Replica : IReplicaView
         _incarnation = recovered.Incarnation;
         _log = new ReplicaLog(recovered.Snapshot);
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
-        _localReads = new LocalReads(_leases, clock, recovered.State);
+        _localReads = new LocalReads(_leases, rules, clock, recovered.State);
         var tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, tracer);
         _memory = new MemoryGuard(settings, clock.Now);

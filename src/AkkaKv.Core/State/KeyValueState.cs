@@ -140,6 +140,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>True if the log holds an unapplied change to the users, which may already be in effect on other servers.</summary>
     public bool AreUsersChanging => Volatile.Read(ref _usersPending) > Volatile.Read(ref _applied);
 
+    /// <summary>The highest log index, applied or not, that may change the users.</summary>
+    internal LogIndex UsersPending => new(Volatile.Read(ref _usersPending));
+
     /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => _databases.Count;
 

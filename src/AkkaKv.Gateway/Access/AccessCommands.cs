@@ -38,8 +38,7 @@ internal static class AccessCommands
         new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
             ReportLoadError) { Compose = Load },
         new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags,
-            static (context, _) => context.ReplyOkOrError(WriteFile(context)), isSlow: static (_, _) => true)
-        { NeedsCatchUp = static _ => true },
+            static (context, _) => context.ReplyOkOrError(WriteFile(context)), isSlow: static (_, _) => true),
         new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
         new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
             static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.ToString()))),

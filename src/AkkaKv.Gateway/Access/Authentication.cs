@@ -7,82 +7,106 @@ namespace AkkaKv.Gateway.Access;
 /// The user of one client. The user is looked up once after each receive or wait, and applies to all buffered commands. Changed by the
 /// thread that owns the <see cref="CommandProcessor"/>; any thread may read <see cref="User"/>.
 /// </summary>
-/// <param name="isOptional">True if the client may stay unauthenticated, as on the Sentinel port.</param>
-internal sealed class Authentication(GatewayContext gateway, long connectedAt, bool isOptional)
+internal sealed class Authentication
 {
+    private readonly GatewayContext _gateway;
+    private readonly bool _isOptional;
+
     /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
     private UserList? _users;
-    private long _unauthenticatedSince = connectedAt;
-    private bool _isPermanent;
+    private long _unauthenticatedSince;
 
     /// <summary>The hash of the password with which the client logged in; null if it gave none.</summary>
     private string? _passwordHash;
 
     /// <summary>False if <see cref="User"/> was looked up before the store had the users of a deployment. It is set first.</summary>
-    private bool _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
+    private bool _isOfDeployment;
 
-    /// <summary>
-    /// True if <see cref="User"/> was looked up before the server had caught up, perhaps among outdated users. It is set first.
-    /// </summary>
-    public bool IsProvisional { get; private set; } = !gateway.CatchUp.IsComplete;
+    /// <summary>True if the login itself is provisional. As in Redis, any other login outlasts a change of its password.</summary>
+    private bool _isLoginProvisional;
+
+    /// <summary>The <see cref="UsersMonitor.LastProbe"/> before the last <see cref="MarkProvisional"/>.</summary>
+    private long _probe;
+
+    /// <param name="isOptional">True if the client may stay unauthenticated, as on the Sentinel port.</param>
+    public Authentication(GatewayContext gateway, long connectedAt, bool isOptional)
+    {
+        (_gateway, _isOptional, _unauthenticatedSince) = (gateway, isOptional, connectedAt);
+        _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
+        if (gateway.UsersMonitor.State != UsersState.Current)
+            MarkProvisional();
+        SetLogin(gateway.ImplicitUser, passwordHash: null);
+    }
+
+    /// <summary>True from a connect or a command under users that may be outdated, until the client is checked again (rule R36).</summary>
+    public bool IsProvisional { get; private set; }
+
+    /// <summary>True if the client is provisional, and the users have been found current since.</summary>
+    public bool CanBeConfirmed => IsProvisional && _gateway.UsersMonitor.IsConfirmedAfter(_probe);
 
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
-    public User? User { get; private set; } = gateway.ImplicitUser;
+    public User? User { get; private set; }
+
+    /// <summary>True after <see cref="LogInPermanently"/>.</summary>
+    public bool IsPermanent { get; private set; }
 
     /// <summary>True if the client must authenticate before it can do anything else.</summary>
-    public bool IsPending => User is null && !isOptional;
+    public bool IsPending => User is null && !_isOptional;
 
     /// <summary>The time by which the client must authenticate. Activity does not extend it.</summary>
-    public long LoginDeadline => IsPending ? Deadline.After(_unauthenticatedSince, gateway.Settings.LoginDeadline) : Deadline.Never;
-
-    /// <summary>True if <see cref="TryRefresh"/> must be called before the next command.</summary>
-    public bool IsStale => _users is null;
+    public long LoginDeadline => IsPending ? Deadline.After(_unauthenticatedSince, _gateway.Settings.LoginDeadline) : Deadline.Never;
 
     /// <summary>True if the user was looked up in the server's current list.</summary>
-    public bool IsCurrent => ReferenceEquals(_users, gateway.Users);
+    public bool IsCurrent => ReferenceEquals(_users, _gateway.Users);
 
-    public void LogIn(User user, ReadOnlySpan<byte> password) => (User, _passwordHash) = (user, User.HashOf(password));
+    public void MarkProvisional() => (_probe, IsProvisional) = (_gateway.UsersMonitor.LastProbe, !IsPermanent);
+
+    public void LogIn(User user, ReadOnlySpan<byte> password) => SetLogin(user, User.HashOf(password));
 
     /// <summary>Sets a user that is not in the server's list, so that no ACL command affects the client.</summary>
-    public void LogInPermanently(User user) => (User, _isPermanent) = (user, true);
+    public void LogInPermanently(User user) => (User, IsPermanent, IsProvisional) = (user, true, false);
 
     /// <summary>Reverts to the default user, or to no user if the default user requires a password.</summary>
     public void LogOut(long now)
     {
         if (User is not null)
             _unauthenticatedSince = now; // An unauthenticated client cannot extend its login timeout.
-        (User, _passwordHash) = (gateway.ImplicitUser, null);
-    }
-
-    /// <summary>Marks the user as stale if the users have changed, or a change is in the log.</summary>
-    public void InvalidateIfChanged()
-    {
-        if ((IsProvisional && gateway.CatchUp.IsComplete) || !IsCurrent || gateway.AwaitsUserChange)
-            _users = null;
+        SetLogin(_gateway.ImplicitUser, passwordHash: null);
     }
 
     /// <summary>
     /// Looks up the user's current permissions. Returns false if the user has been deleted, or if the client's login would have failed
     /// had the server been up to date, or a shard of the deployment that it has joined since.
     /// </summary>
+    /// <param name="areUsersCurrent">True if the client is no longer provisional after this check.</param>
     /// <param name="mayLogOut">
-    /// True to log out, rather than refuse, a client that a starting server has admitted without a password. It may be about to send one.
+    /// True to log out, rather than refuse, a provisional client that was admitted without a password. It may be about to send one.
     /// </param>
-    public bool TryRefresh(bool mayLogOut)
+    public bool TryRefresh(bool areUsersCurrent, bool mayLogOut)
     {
-        var (wasOfDeployment, wasProvisional) = (_isOfDeployment, IsProvisional);
-        IsProvisional = !gateway.CatchUp.IsComplete;
-        _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
-        _users = gateway.Users;
-        if (_isPermanent || User is not { } user)
+        var (wasOfDeployment, wasProvisional) = (_isOfDeployment, _isLoginProvisional);
+        if (areUsersCurrent)
+            IsProvisional = _isLoginProvisional = false;
+        _isOfDeployment = _gateway.View.State.Shard?.HasDefinitions == true;
+        _users = _gateway.Users;
+        if (IsPermanent)
             return true;
+        if (User is not { } user)
+        {
+            User = wasProvisional ? _gateway.ImplicitUser : null; // The password may have been removed before the client connected.
+            return true;
+        }
+
         User = _users.Find(user.Name);
-        var hasReceivedUsers = !wasOfDeployment && gateway.View.State.Shard is { IsFounder: false };
+        var hasReceivedUsers = !wasOfDeployment && _gateway.View.State.Shard is { IsFounder: false };
         if (!(hasReceivedUsers || wasProvisional) || User is not { } current || ReferenceEquals(current, user) || AcceptsLogin(current))
             return User is not null;
-        (User, _unauthenticatedSince) = (null, gateway.Now);
+        (User, _unauthenticatedSince) = (null, _gateway.Now);
         return mayLogOut && wasProvisional && _passwordHash is null;
     }
+
+    private void SetLogin(User? user, string? passwordHash) =>
+        (User, _passwordHash, _isLoginProvisional) = (user, passwordHash, IsProvisional);
 
     private bool AcceptsLogin(User user) => user.IsOpen || (user.IsEnabled && _passwordHash is { } hash && user.Passwords.Contains(hash));
 }

@@ -21,23 +21,11 @@ internal static class ConfigCommands
         new("server", "CONFIG|GET parameter [parameter ...]", "Returns the values of parameters whose names match patterns.", Flags, Get),
         new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters at run time, either all or none.",
             Flags, static (context, arguments) => context.ReplyOkOrError(Set(context.Gateway, arguments)))
-        { Compose = ComposeSet, NeedsCatchUp = SetsReplicatedState },
+        { Compose = ComposeSet },
         new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
         new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
             static (context, _) => context.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
-
-    /// <summary>Returns true if a CONFIG SET names a cluster setting or the default user's password.</summary>
-    private static bool SetsReplicatedState(RequestArguments arguments)
-    {
-        for (var i = 2; i < arguments.Count; i += 2)
-        {
-            if (arguments.Is(i, "REQUIREPASS"u8) || ClusterSetting.Find(ArgumentText.Decode(arguments[i]).ToLowerInvariant()) is not null)
-                return true;
-        }
-
-        return false;
-    }
 
     /// <summary>Sends the default user's password and the cluster settings through the log, because all servers share them.</summary>
     private static ComposedRequest? ComposeSet(CommandContext context, RequestArguments arguments) =>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
@@ -18,7 +19,7 @@ internal static class ConnectionCommands
 
     /// <summary>Replaces the error of a failed login, after which clients would not retry.</summary>
     private const string UsersUnknown =
-        "LOADING the login failed, but this server is still recovering or catching up, and may not know the user or password yet";
+        "LOADING the login failed, but this server is not up to date with its cluster, and may not know the user or password yet";
 
     private static readonly User DummyUser = new("");
 
@@ -141,7 +142,7 @@ internal static class ConnectionCommands
             return arguments.Count == 3 ? Authenticate(context, arguments[1], arguments[2]) : Errors.Syntax;
         if (!context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword)
             return Authenticate(context, "default"u8, arguments[1]);
-        return context.Gateway.CatchUp.MayLackUsers
+        return MayLackUsers(context)
             ? UsersUnknown
             : "ERR AUTH <password> called without any password configured for the default user. "
                 + "Are you sure your configuration is correct?";
@@ -159,8 +160,12 @@ internal static class ConnectionCommands
         }
 
         context.Gateway.Denials.Add(null, name, context);
-        return context.Gateway.CatchUp.MayLackUsers ? UsersUnknown : "WRONGPASS invalid username-password pair or user is disabled.";
+        return MayLackUsers(context) ? UsersUnknown : "WRONGPASS invalid username-password pair or user is disabled.";
     }
+
+    /// <summary>An empty server that knows of no store has only the users of its configuration, and will not learn of others.</summary>
+    private static bool MayLackUsers(CommandContext context) => context.Client.Authentication.IsProvisional
+        && context.Gateway.View.Status is { Stage: StoreStage.Loading or StoreStage.Initialized } or { Leader: not null };
 
     private static void Select(CommandContext context, RequestArguments arguments)
     {

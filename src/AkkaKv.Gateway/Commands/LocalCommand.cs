@@ -44,15 +44,6 @@ internal sealed class LocalCommand(
     /// </summary>
     public Composer? Compose { get; init; }
 
-    /// <summary>
-    /// Identifies the requests that a starting server holds back until it has caught up. By default those are all requests of a command
-    /// with <see cref="Compose"/>.
-    /// </summary>
-    public Func<RequestArguments, bool>? NeedsCatchUp { get; init; }
-
-    /// <summary>True for an administrative command that watches or initializes a server, and so runs before it knows its users.</summary>
-    public bool ServesStartup { get; init; }
-
     /// <summary>Returns the timeout of a request in milliseconds: 0 for no timeout, null if it is missing or invalid.</summary>
     public Func<RequestArguments, long?> GetTimeout { get; init; } =
         static arguments => RespNumber.TryParse(arguments[arguments.Count - 1], out var timeout) && timeout >= 0 ? timeout : null;

@@ -19,13 +19,11 @@ internal sealed class ReplicaVerdict
 
     /// <summary>Returns a command that sends a request, waits for the verdict, and replies with OK or the error.</summary>
     public static LocalCommand Declare(
-        string group, string syntax, string summary, CommandFlags flags, VerdictRequest request, string timeoutError,
-        bool servesStartup = false) =>
+        string group, string syntax, string summary, CommandFlags flags, VerdictRequest request, string timeoutError) =>
         new(group, syntax, summary, flags, (context, _) => Reply(context, timeoutError),
             isDone: (context, arguments, _) => (context.Client.Verdict ??= Send(context, arguments, request))._hasArrived)
         {
             GetTimeout = static _ => TimeoutMilliseconds,
-            ServesStartup = servesStartup,
         };
 
     private static ReplicaVerdict Send(CommandContext context, RequestArguments arguments, VerdictRequest request)

@@ -119,8 +119,6 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     /// <summary>Sends the queued messages. A busy connection sends them when it has finished its current work.</summary>
     public void Deliver()
     {
-        if (!Client.Authentication.IsCurrent)
-            DisconnectIfUnauthorized();
         if (_phase is ConnectionPhase.Receiving or ConnectionPhase.Waiting)
             RunTimeSlice();
     }
@@ -182,7 +180,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         if (Has(ClientSignals.DeadlineDue) && _deadlines.IsExceeded(Loop.Now, AwaitsClient))
             End(null);
         if (Has(ClientSignals.UsersChanged))
-            DisconnectIfUnauthorized();
+            RefreshUser();
         if (Has(ClientSignals.Abort))
             End(null);
 
@@ -422,10 +420,14 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         return outcome == SendOutcome.Complete;
     }
 
-    private void DisconnectIfUnauthorized()
+    private void RefreshUser()
     {
-        if (_phase is ConnectionPhase.Receiving or ConnectionPhase.Waiting or ConnectionPhase.Sending && !Client.IsStillAuthorized())
+        if (_phase is not (ConnectionPhase.Receiving or ConnectionPhase.Waiting or ConnectionPhase.Sending))
+            return;
+        if (!Client.TryRefreshUser(Client.Authentication.CanBeConfirmed))
             End(null);
+        else if (Client.Messages?.Count > 0)
+            _loop.Deliveries.Add(this); // The messages may have waited for this check.
         else if (_phase == ConnectionPhase.Receiving && Client.Authentication.IsPending)
             AwaitInput(); // A client that has just been logged out gets a login deadline.
     }

@@ -19,14 +19,13 @@ internal static class MemberCommands
 
     public static readonly LocalCommand[] Commands =
     [
-        new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List)
-        { ServesStartup = true },
+        new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List),
         ReplicaVerdict.Declare(
             "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
             Request, "UNCERTAIN the replica is busy; the request may still reach the leader"),
         ReplicaVerdict.Declare(
             "server", "MEMBER|INIT [FORCE]", "Permits this server to bootstrap a new cluster during the next seconds, if it has no data.",
-            Flags, Init, "TRYAGAIN the replica is busy; repeat the request", servesStartup: true),
+            Flags, Init, "TRYAGAIN the replica is busy; repeat the request"),
         new("server", "MEMBER|ROSTER", "Returns what a server needs to join: the cluster id, the encoded roster and the shared settings.",
             Flags, WriteRoster),
     ];
@@ -61,20 +60,13 @@ internal static class MemberCommands
         var isForced = arguments.Count == 3 && arguments.Is(2, "FORCE"u8);
         if (arguments.Count > 2 && !isForced)
             done("ERR syntax error");
-        else if (gateway.View.Status.Stage == StoreStage.Loading || (isForced && MayHaveRevokedLogins(gateway)))
+        else if (gateway.View.Status.Stage == StoreStage.Loading)
             done(StatusErrors.For(ReplyStatus.Loading));
         else if (gateway.View.Status.Stage != StoreStage.Initialized && gateway.Settings.BootstrapProblem is { } problem)
             done($"ERR {problem}");
         else
             gateway.KeyValue.Tell(new InitStore(isForced, refusal => done(refusal is null ? null : $"ERR {refusal}")), ActorRefs.NoSender);
     }
-
-    /// <summary>
-    /// Confirming a store is permanent, so it waits for a change of users in the log. A store that has yielded is exempt, because it
-    /// applies nothing until it is confirmed.
-    /// </summary>
-    private static bool MayHaveRevokedLogins(GatewayContext gateway) =>
-        gateway.View.Status.Stage == StoreStage.Initialized && gateway.View.State.AreUsersChanging && !gateway.CatchUp.IsComplete;
 
     /// <summary>The roster is empty while the cluster has the servers with which it was configured.</summary>
     private static void WriteRoster(CommandContext context, RequestArguments arguments)

@@ -226,12 +226,17 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>Returns true if a change was made by a request of this client. Callable from any thread.</summary>
     public bool IsOrigin(IClientReplySink? sink) => sink is ReplicaCall call && call.Client == this;
 
-    /// <summary>Looks up the user again. Returns false if it was deleted, or may no longer access a subscribed channel.</summary>
-    public bool IsStillAuthorized() =>
-        User is null || (TryRefreshUser() && (IsSentinel || User is not { } user || Subscriptions?.AreAllowed(user) != false));
-
-    /// <summary>Returns false if the client must be disconnected; see <see cref="Authentication.TryRefresh"/>.</summary>
-    public bool TryRefreshUser() => Authentication.TryRefresh(mayLogOut: Messages is null);
+    /// <summary>
+    /// Looks up the user again if that is due. Returns false if the client must be disconnected, because
+    /// <see cref="Authentication.TryRefresh"/> says so or the user may no longer access a subscribed channel.
+    /// </summary>
+    public bool TryRefreshUser(bool areUsersCurrent)
+    {
+        if (Authentication.IsCurrent && !(areUsersCurrent && Authentication.IsProvisional))
+            return true;
+        return Authentication.TryRefresh(areUsersCurrent, mayLogOut: Messages is null || IsSentinel)
+            && (IsSentinel || User is not { } user || Subscriptions?.AreAllowed(user) != false);
+    }
 
     /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>
     public void ExpectMessages()

@@ -1,5 +1,5 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
@@ -9,40 +9,31 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// Keeps one client's commands behind what must precede them, whatever their route: invalidations, a change of users, the server's
-/// catch-up, CLIENT PAUSE and the client's earlier messages. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// Keeps one client's commands behind what must precede them, whatever their route: current users, invalidations,
+/// CLIENT PAUSE and the client's earlier messages. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class CommandGates(CommandContext context, WriteExecutor writes, ProcessorWaits waits, PushWriter pushes)
+internal sealed class CommandGates(CommandContext context, WriteExecutor writes, ProcessorWaits waits, AccessGate access, PushWriter pushes)
 {
     private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
     private readonly InvalidationBarrier _invalidations = new(context.Gateway, context.Client.Connection);
-    private readonly CatchUpGate _catchUp = new(context.Gateway);
     private ReplyHold? _hold;
-
-    /// <summary>True if the current command needs a server that has caught up, and this one has not.</summary>
-    private bool _isTooEarly;
 
     /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
     public void OnReceived()
     {
-        _client.Authentication.InvalidateIfChanged();
+        access.OnReceived();
         _invalidations.Raise();
-        _catchUp.OnReceived();
     }
 
     /// <summary>Notes that writes have their replies. The next command may depend on their changes.</summary>
     public void OnWritten() => _invalidations.Raise();
 
-    /// <inheritdoc cref="CatchUpGate.OnRead"/>
-    public void OnCaughtUp(ReplyStatus status) => _catchUp.OnRead(status);
-
-    /// <summary>The error for a current command that has waited in vain for the server to catch up; otherwise null.</summary>
-    public string? CatchUpError => _isTooEarly ? _catchUp.Error : null;
-
     /// <summary>Returns the step that must precede a command, whatever its route; null if there is none.</summary>
     public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments)
     {
+        if (access.Delay(command, arguments) is { } step)
+            return step;
         if ((_client.Tracker is not null || command == CommandTable.Tracking) && _invalidations.IsRaised && writes.IsEmpty
             && !_client.Blocking.IsBlocked)
         {
@@ -53,21 +44,6 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
                 return ProcessorStep.Send;
         }
 
-        // This order ensures that a command which passes the gate runs for a user whose login has been checked again.
-        _isTooEarly = _client.User is not null && _catchUp.Holds(command, arguments);
-        if (_client.Authentication.IsProvisional)
-            _client.Authentication.InvalidateIfChanged();
-
-        if (_client.Authentication.IsStale)
-        {
-            if (!_gateway.AwaitsUserChange)
-                return RefreshUser();
-            return waits.Synchronize(Continuation.AfterUserSync);
-        }
-
-        if (_isTooEarly && _catchUp.Error is null)
-            return waits.Synchronize(Continuation.AfterCatchUp);
-
         if (_gateway.Clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel
             && pause.Delays(command, arguments, _client.Transaction, context.Now))
         {
@@ -75,13 +51,6 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
         }
 
         return command.Is(CommandFlags.PubSub | CommandFlags.Script) || command == CommandTable.Exec ? AwaitEarlierMessages(command) : null;
-    }
-
-    public ProcessorStep RefreshUser()
-    {
-        if (!_client.TryRefreshUser())
-            _client.Close();
-        return ProcessorStep.Continue;
     }
 
     /// <summary>Adds the invalidations that a tracking client's writes have caused to their replies, before those can be sent.</summary>
@@ -100,7 +69,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     /// <summary>Appends queued push messages to the replies. Returns true if more remain.</summary>
     public bool WriteMessages()
     {
-        if (_client.Messages is not { } messages || (_client.Authentication.IsProvisional && !MayReceiveMessages()))
+        if (_client.Messages is not { } messages || !MayReceiveMessages())
             return false;
         if (_client.Subscriptions is { HasLostSlots: true } subscriptions)
             _gateway.ShardChannels.Unsubscribe(_client, subscriptions);
@@ -110,16 +79,11 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
         return messages.Count > 0;
     }
 
-    /// <summary>
-    /// Checks the login of a client that subscribed at a starting server. Its messages wait until the server knows the users, and the
-    /// gateway actor then signals it.
-    /// </summary>
+    /// <summary>The messages of a provisional client wait until it is confirmed. The <see cref="AccessSweeper"/> then signals it.</summary>
     private bool MayReceiveMessages()
     {
-        if (_gateway.CatchUp.AwaitsUsers)
-            return _client.IsSentinel;
-        if (_client.IsStillAuthorized())
-            return true;
+        if (_client.TryRefreshUser(_client.Authentication.CanBeConfirmed))
+            return !_client.Authentication.IsProvisional || _client.IsSentinel;
         _client.StopMessages();
         _client.Connection.Signal(ClientSignals.Abort);
         return false;

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
@@ -38,6 +39,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly ReadExecutor _reads;
     private readonly WriteExecutor _writes;
     private readonly CurrentCommand _current;
+    private readonly AccessGate _access;
     private ForwardedChange? _forwarded;
 
     /// <summary><see cref="ClientMemory.IsShort"/> as of the current step, so that a pipeline does not read it for each command.</summary>
@@ -59,7 +61,8 @@ internal sealed class CommandProcessor : IDisposable
         Meter = new ClientMeter(_context, Requests, _writes, Pushes);
         _current = new CurrentCommand(_context, Requests, _reads, _writes, Recorder, Meter);
         Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter);
-        Gates = new CommandGates(_context, _writes, Waits, Pushes);
+        _access = new AccessGate(gateway, client, Waits, Call);
+        Gates = new CommandGates(_context, _writes, Waits, _access, Pushes);
     }
 
     public ClientState Client { get; }
@@ -95,7 +98,7 @@ internal sealed class CommandProcessor : IDisposable
     public void BeginTimeSlice()
     {
         _context.BeginTimeSlice();
-        Client.Authentication.InvalidateIfChanged();
+        _access.OnTimeSlice();
     }
 
     /// <inheritdoc cref="CommandContext.ReleaseReplies"/>
@@ -167,7 +170,10 @@ internal sealed class CommandProcessor : IDisposable
                 return Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
             case Continuation.AfterTrackedWrites:
                 return Gates.AppendInvalidations(Call.InvalidationMark);
-            case Continuation.AfterReplicaRead or Continuation.AfterUserSync or Continuation.AfterSlotSync
+            case Continuation.AfterUsersRead when !Call.IsAbandoned:
+                _access.OnRead(Call.Status);
+                return ProcessorStep.Continue;
+            case Continuation.AfterReplicaRead or Continuation.AfterUsersRead or Continuation.AfterSlotSync
                 when Call.Status != ReplyStatus.Committed:
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
@@ -177,11 +183,6 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
                 return Follow(_reads.Outcome, isTimed: true);
-            case Continuation.AfterCatchUp:
-                Gates.OnCaughtUp(Call.Status);
-                return ProcessorStep.Continue;
-            case Continuation.AfterUserSync:
-                return Gates.RefreshUser();
             case Continuation.AfterSlotSync:
                 return ProcessorStep.Continue;
             case Continuation.AfterForwarding:
@@ -268,8 +269,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         var logsDenial = _writes.IsEmpty || Client.IsInTransaction;
         var shard = _gateway.View.State.Shard;
-        var error = Gates.CatchUpError
-            ?? CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
+        var error = _access.Error ?? CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
         Recorder.BeginCommand(command);
         if (error is not null)
             return Reject(error);
@@ -445,7 +445,7 @@ internal sealed class CommandProcessor : IDisposable
 
         // Shard 0 trusts this server's permission check, which must not rest on the users that a new shard had before it joined.
         if (!Client.Authentication.IsCurrent)
-            return Gates.RefreshUser();
+            return ProcessorStep.Send; // The next time slice looks the user up again.
         _forwarded.Start(operation, arguments);
         return Waits.Suspend(Continuation.AfterForwarding);
     }

@@ -15,8 +15,7 @@ internal enum Continuation : byte
     AfterSubmission,
     AfterTrackedWrites,
     AfterReplicaRead,
-    AfterCatchUp,
-    AfterUserSync,
+    AfterUsersRead,
     AfterSlotSync,
     AfterPermit,
     AfterSlowRead,
@@ -78,20 +77,21 @@ internal sealed class ProcessorWaits(
         return Suspend(Continuation.AfterSubmission);
     }
 
-    /// <summary>Waits until the replica has applied every committed entry. Pending writes go first, and the command starts over.</summary>
-    public ProcessorStep Synchronize(Continuation next)
+    /// <summary>Waits until the replica is up to date for a scope. Pending writes go first, and the command starts over.</summary>
+    public ProcessorStep Synchronize(Continuation next, ReadScope scope = ReadScope.WholeStore, bool isBrief = false)
     {
         if (!writes.IsEmpty)
             return Submit();
         context.BeginReply();
-        return ReadOnReplica(next, (ReadScope.WholeStore, default), null);
+        return ReadOnReplica(next, (scope, default), null, isBrief);
     }
 
-    public ProcessorStep ReadOnReplica(Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read)
+    public ProcessorStep ReadOnReplica(
+        Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read, bool isBrief = false)
     {
         recorder.CountTime();
         var step = Suspend(next);
-        call.Read(target.Scope, target.Key, read); // The request belongs to the replica's thread from here on.
+        call.Read(target.Scope, target.Key, read, isBrief); // The request belongs to the replica's thread from here on.
         return step;
     }
 

@@ -24,6 +24,8 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     private bool _tookLong;
     private bool _isRead;
     private Action<KeyValueState>? _read;
+    private ClientRead? _synchronization;
+    private LogIndex? _keptReadIndex;
     private long _giveUpAt = Deadline.Never;
 
     public ClientState Client => client;
@@ -66,12 +68,21 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     /// <summary>Waits until the replica is up to date for a key, or for the whole store.</summary>
     /// <param name="read">Runs on the replica's thread at that point; may be null.</param>
-    public void Read(ReadScope scope, ReadOnlyMemory<byte> key, Action<KeyValueState>? read)
+    /// <param name="isBrief">See <see cref="ClientRead.IsBrief"/>.</param>
+    public void Read(ReadScope scope, ReadOnlyMemory<byte> key, Action<KeyValueState>? read, bool isBrief)
     {
+        var request = new ClientRead(scope, key, this) { IsBrief = isBrief, ReadIndex = read is null ? null : _keptReadIndex };
         _read = read;
+        _synchronization = read is null ? request : null;
         Begin(isRead: true);
-        gateway.KeyValue.Tell(new ClientRead(scope, key, this), ActorRefs.NoSender);
+        gateway.KeyValue.Tell(request, ActorRefs.NoSender);
     }
+
+    /// <summary>Lets a read of the data use the <see cref="ClientRead.ReadIndex"/> that a read of the users has just obtained.</summary>
+    public void KeepReadIndex() => _keptReadIndex = _synchronization?.ReadIndex;
+
+    /// <summary>Ends <see cref="KeepReadIndex"/>. This must precede new input and any wait, after which the index may be too old.</summary>
+    public void ForgetReadIndex() => _keptReadIndex = null;
 
     /// <summary>Gives up if the reply is overdue. This is the gateway's only timer for the replica; the periodic sweep calls it.</summary>
     public void GiveUpIfOverdue(long now)

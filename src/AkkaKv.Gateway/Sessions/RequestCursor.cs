@@ -172,7 +172,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     private void ChooseLimits(bool isAuthenticated)
     {
         var settings = isAuthenticated ? gateway.Settings : null;
-        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.CatchUp.IsComplete
+        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.UsersMonitor.HasCaughtUp
             ? null
             : StatusErrors.For(ReplyStatus.Loading, gateway.View);
         if (_unknownLevelError is not null)

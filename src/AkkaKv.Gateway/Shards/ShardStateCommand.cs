@@ -14,7 +14,7 @@ internal static class ShardStateCommand
     public static readonly LocalCommand[] Commands =
     [
         new("cluster", "SHARD|STATE", "Returns this store's encoded listing and shard state, and the progress of its moves.", Flags,
-            WriteState, isSlow: static (_, _) => true) { ServesStartup = true },
+            WriteState, isSlow: static (_, _) => true),
     ];
 
     private static void WriteState(CommandContext context, RequestArguments arguments)

@@ -20,8 +20,7 @@ internal static class TransactionCommands
         new("transactions", "DISCARD", "Discards the queued commands and unwatches all keys.",
             Flags | CommandFlags.Fast | CommandFlags.Immediate, Discard),
         new("transactions", "WATCH key [key ...]", "Makes the next EXEC abort if any of the keys changes.",
-            Flags | CommandFlags.Fast | CommandFlags.NoMulti | CommandFlags.HidesContents, static (_, _) => { }, keys: KeySpec.All)
-        { NeedsCatchUp = static _ => true },
+            Flags | CommandFlags.Fast | CommandFlags.NoMulti | CommandFlags.HidesContents, static (_, _) => { }, keys: KeySpec.All),
         new("transactions", "UNWATCH", "Unwatches all keys.", Flags | CommandFlags.Fast, Unwatch),
     ];
 

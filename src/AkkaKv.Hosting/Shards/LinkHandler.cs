@@ -25,6 +25,9 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     public IActorRef Replica { get; set; } = ActorRefs.Nobody;
 
     /// <inheritdoc/>
+    public ValueTask<bool> CatchUpAsync() => gateway.Gateway?.UsersMonitor.AdmitAsync(isDiagnostic: false) ?? new(false);
+
+    /// <inheritdoc/>
     public async Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command)
     {
         if (FindProblem(command.Span, view.State.Rules) is { } problem) return Error(problem);

@@ -102,7 +102,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (StatusCodes.Status503ServiceUnavailable, Plain, "not the primary: another server is, or this one is not ready\n");
             case "/metrics":
                 return (StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", PrometheusWriter.Write(store));
-            case var _ when !HttpLogin.Allows(store.Users, request.Headers.Authorization):
+            case var _ when !await IsLoggedInAsync(request).ConfigureAwait(false):
                 return (StatusCodes.Status401Unauthorized, Plain, "authentication required: log in with a user name and password\n");
             case "/":
                 return (StatusCodes.Status200OK, "text/html; charset=utf-8", ReadResource("page.html"));
@@ -123,6 +123,11 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (StatusCodes.Status404NotFound, Plain, "not found\n");
         }
     }
+
+    /// <summary>All routes count as diagnostic (rule R36): keys are read through a client connection, which is checked again.</summary>
+    private async Task<bool> IsLoggedInAsync(HttpRequest request) =>
+        (store.Gateway.Gateway is not { } gateway || await gateway.UsersMonitor.AdmitAsync(isDiagnostic: true).ConfigureAwait(false))
+        && HttpLogin.Allows(store.Users, request.Headers.Authorization);
 
     private static string ReadResource(string name)
     {

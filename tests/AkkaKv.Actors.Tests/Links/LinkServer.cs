@@ -37,6 +37,9 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
 
     public bool IsReady { get; set; } = true;
 
+    /// <summary>Runs when the server catches up for a request, and returns whether it has.</summary>
+    public Func<bool> CatchUp { get; set; } = static () => true;
+
     /// <summary>Commands whose last argument is <c>slow</c> wait for this.</summary>
     public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -56,6 +59,8 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
     ILogView IReplicaView.Log => _idle.Log;
 
     ChangeFeed IReplicaView.Changes => _idle.Changes;
+
+    ValueTask<bool> ILinkHandler.CatchUpAsync() => new(CatchUp());
 
     /// <summary>Returns a directory with these servers for each shard.</summary>
     public static ShardDirectory DirectoryOf(params ShardServer[][] shards) => TestShards.Directory(shards.Length) with

@@ -158,6 +158,24 @@ public sealed class LinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Server_that_is_behind_executes_no_call_before_it_knows_whether_the_sender_was_removed()
+    {
+        var directory = LinkServer.Deploy(_sender, _receiver);
+        await _sender.CallUntilRepliedAsync(1, "before");
+
+        _receiver.CatchUp = static () => false;
+        Assert.Null(await _sender.CallAsync(1, "behind"));
+        _receiver.CatchUp = () =>
+        {
+            _receiver.Join(1, directory.With(0, directory.Shards[0] with { IsRemoved = true }));
+            return true;
+        };
+        Assert.Null(await _sender.CallAsync(1, "removed"));
+
+        Assert.All(_receiver.Submitted, argument => Assert.Equal("before"u8.ToArray(), argument));
+    }
+
+    [Fact]
     public async Task Replaced_store_loses_its_open_link()
     {
         var directory = LinkServer.Deploy(_sender, _receiver);

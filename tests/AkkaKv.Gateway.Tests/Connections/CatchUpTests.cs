@@ -77,7 +77,7 @@ public sealed class CatchUpTests
     }
 
     [Theory]
-    [InlineData("CONFIG GET maxmemory", false)]
+    [InlineData("CONFIG SET slowlog-max-len 5", false)]
     [InlineData("ACL LIST", false)]
     [InlineData("CLIENT PAUSE 1", false)]
     [InlineData("MONITOR", false)]
@@ -85,8 +85,9 @@ public sealed class CatchUpTests
     [InlineData("SUBSCRIBE news", true)]
     [InlineData("CLIENT SETNAME app", true)]
     [InlineData("INFO persistence", true)]
+    [InlineData("CONFIG GET maxmemory", true)]
     [InlineData("ROLE", true)]
-    public void Privileged_commands_wait_until_a_server_with_data_has_given_up_catching_up(string command, bool isServedAtOnce)
+    public void Only_diagnostic_commands_run_until_a_server_has_caught_up(string command, bool isServedAtOnce)
     {
         using var fixture = Restarting(StoreMode.Blank);
         fixture.Replica.RejectWith = ReplyStatus.Loading;
@@ -94,8 +95,9 @@ public sealed class CatchUpTests
         Assert.Equal(isServedAtOnce, IsServed());
 
         fixture.Replica.Mode = StoreMode.Voter;
-        Assert.Equal(isServedAtOnce, IsServed());
         PassTimeout(fixture);
+        Assert.Equal(isServedAtOnce, IsServed());
+        fixture.Replica.RejectWith = null;
         Assert.True(IsServed());
 
         bool IsServed() => !fixture.Connect().Do(command.Split(' ')).StartsWith('-');
@@ -120,7 +122,6 @@ public sealed class CatchUpTests
         Assert.StartsWith("-NOREPLICAS ", client.Do("CLIENT", "PAUSE", "1000"), StringComparison.Ordinal);
         Assert.StartsWith("-NOREPLICAS ", client.Do("ACL", "LIST"), StringComparison.Ordinal);
         Assert.StartsWith("-NOREPLICAS ", client.Do("PUBLISH", "news", "hello"), StringComparison.Ordinal);
-        Assert.StartsWith("-LOADING ", client.Do("MEMBER", "INIT", "FORCE"), StringComparison.Ordinal);
         Assert.StartsWith("-LOADING ", client.Do("AUTH", "new", "secret"), StringComparison.Ordinal);
     }
 
@@ -168,7 +169,7 @@ public sealed class CatchUpTests
         PassTimeout(fixture);
         var client = fixture.Connect();
 
-        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCONFIG SET slowlog-max-len 5\r\nCONFIG SET maxmemory 0\r\n");
+        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCLIENT SETNAME operator\r\nCONFIG SET maxmemory 0\r\n");
         foreach (var start in new[] { "-LOADING ", "PONG", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
             Assert.StartsWith(start, client.Read().ToString(), StringComparison.Ordinal);
         Assert.Equal(1, fixture.Replica.ReadsReceived);

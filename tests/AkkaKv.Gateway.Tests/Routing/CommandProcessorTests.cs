@@ -31,7 +31,7 @@ public sealed class CommandProcessorTests : IDisposable
         AppendChangeOfUsers();
         _fixture.Replica.RejectWith = ReplyStatus.TryAgain;
 
-        Assert.All(Execute(["PING"], ["PING"], ["PING"]), static reply => Assert.StartsWith("TRYAGAIN", reply));
+        Assert.All(Execute(["ACL", "USERS"], ["ACL", "USERS"], ["ACL", "USERS"]), static reply => Assert.StartsWith("TRYAGAIN", reply));
     }
 
     [Fact]

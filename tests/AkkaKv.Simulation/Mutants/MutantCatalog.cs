@@ -244,6 +244,16 @@ internal static class MutantCatalog
             AfterReplicaStep = StagingMutants.ForgetAreaAtStart,
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true },
         },
+        new("a server without a lease trusts its users", "I22: .* authorizes")
+        {
+            Rules = static (_, _) => new MutantRules { CurrentUsers = static (_, areChanging) => !areChanging },
+            AdjustPlan = static plan => Intensify(plan, Faults.Partition | Faults.Pause) with { ChangesUsers = true },
+        },
+        new("a lease holder ignores a pending change of users", "I22: .* authorizes")
+        {
+            Rules = static (_, _) => new MutantRules { CurrentUsers = static (holdsLease, _) => holdsLease },
+            AdjustPlan = static plan => Intensify(plan, Faults.Delay) with { ChangesUsers = true },
+        },
         new("snapshots store users as rules", "(R24|I5): .* their users")
         {
             AfterReplicaStep = StagingMutants.ReparseUsersAtStart,

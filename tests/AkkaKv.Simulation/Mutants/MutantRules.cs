@@ -42,6 +42,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ReadsIgnorePending { get; init; }
 
+    public Func<bool, bool, bool>? CurrentUsers { get; init; }
+
     public bool TrustsMarksOfShortLog { get; init; }
 
     public bool ResubmitsExecutedCommands { get; init; }
@@ -127,6 +129,9 @@ internal sealed class MutantRules : ProtocolRules
     public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
 
     public override bool ConfirmsEndOfReplay => !TrustsFirstCommit;
+
+    public override bool AreUsersCurrent(bool holdsLease, bool areChanging) =>
+        CurrentUsers?.Invoke(holdsLease, areChanging) ?? base.AreUsersCurrent(holdsLease, areChanging);
 
     public override bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) =>
         TrustsMarksOfShortLog || base.KnowsMarksUpTo(readIndex, received);

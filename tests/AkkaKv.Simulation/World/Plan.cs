@@ -89,6 +89,9 @@ internal sealed record Plan
     /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
     public bool ChangesSettings { get; init; }
 
+    /// <summary>Whether the <see cref="AccessWorkload"/> runs.</summary>
+    public bool ChangesUsers { get; init; }
+
     /// <summary>Whether only a <see cref="SickMinority"/> has faults, so that availability can be checked.</summary>
     public bool HasSickMinority { get; init; }
 

@@ -46,6 +46,7 @@ internal sealed class SimulatedCluster
         if (Plan is { Founders: not null, IsScenario: false }) Plan = SimulatedAdministrator.AdjustPlan(Plan);
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
+        if (Plan.ChangesUsers) Plan = AccessWorkload.AdjustPlan(Plan);
         if (Plan.UsesAllCommands) Plan = SimulatedScripter.AdjustPlanToAllCommands(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         if (Plan.UsesModuleTypes) Plan = ModuleRegister.AdjustPlan(Plan);
@@ -73,6 +74,7 @@ internal sealed class SimulatedCluster
         Search = Plan.Searches ? new SearchWorkload(this, new Prng(seed + 29)) : null;
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         Operator = new SimulatedOperator(this, new Prng(seed + 17));
+        Access = new AccessWorkload(this, new Prng(seed + 31));
         Administrator = new SimulatedAdministrator(this, new Prng(seed + 23));
         _nemesis = new Nemesis(this, _random.Fork());
         _singleton = new SimulatedSingleton(this, _random.Fork());
@@ -105,6 +107,8 @@ internal sealed class SimulatedCluster
 
     /// <summary>The machines that run a member of the committed roster.</summary>
     public IEnumerable<SimulatedServer> Members => Servers.Where(server => server.Membership.Self is { } self && !Roster.Excludes(self));
+
+    public AccessWorkload Access { get; }
 
     public SimulatedAdministrator Administrator { get; }
 
@@ -255,6 +259,7 @@ internal sealed class SimulatedCluster
         Search?.Begin();
         Restorer.Begin();
         Operator.Begin();
+        Access.Begin();
         Administrator.Begin();
         _nemesis.Begin();
         _fileNemesis.Begin();

@@ -33,7 +33,8 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     public ReplyStatus? Refusal { get; private set; }
 
     /// <summary>Reads as a client session does: from local memory if possible, and otherwise through the replica.</summary>
-    public void ReadAt(SimulatedServer server)
+    /// <param name="readIndex">See <see cref="ClientRead.ReadIndex"/>.</param>
+    public void ReadAt(SimulatedServer server, LogIndex? readIndex = null)
     {
         _server = server;
         var replica = server.Replica!;
@@ -62,7 +63,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         }
 
         var scope = _operations.Count == 1 ? ReadScope.Key : ReadScope.WholeStore;
-        var clientRead = new ClientRead(scope, scope == ReadScope.Key ? Keys[0] : default, this);
+        var clientRead = new ClientRead(scope, scope == ReadScope.Key ? Keys[0] : default, this) { ReadIndex = readIndex };
         server.PostToReplica(() => replica.Read(clientRead));
     }
 

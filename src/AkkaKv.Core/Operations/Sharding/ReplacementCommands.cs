@@ -77,7 +77,7 @@ internal sealed class ShardTakeOver() : JoinOperation(
 
 /// <summary>The first three arguments are a shard, its new listing, and the version of that.</summary>
 internal abstract class ReplaceOperation(int code, string line, string summary) : ShardOperation(
-    code, line, summary, CommandFlags.None, KeySpec.WholeStore)
+    code, line, summary, CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
     public sealed override int Level => FeatureLevel.V6;
 

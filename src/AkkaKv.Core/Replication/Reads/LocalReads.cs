@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 /// at the time at which the lease was noted. Every write that was visible anywhere by then is in this log and has marked its keys, because
 /// its commit had to wait for this holder.
 /// </summary>
-internal sealed class LocalReads(LeaseHolder leases, IClock clock, KeyValueState state) : ILocalReads
+internal sealed class LocalReads(LeaseHolder leases, ProtocolRules rules, IClock clock, KeyValueState state) : ILocalReads
 {
     private const int AttemptsMax = 4;
 
@@ -19,6 +19,9 @@ internal sealed class LocalReads(LeaseHolder leases, IClock clock, KeyValueState
         get => _state;
         set => _state = value;
     }
+
+    /// <summary>A change that was visible when the lease was valid is committed, so no later epoch removes its mark.</summary>
+    public bool HasCurrentUsers => rules.AreUsersCurrent(leases.IsValid(clock.Now), _state.AreUsersChanging);
 
     public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => TryBorrow(key, read, null, database);
 

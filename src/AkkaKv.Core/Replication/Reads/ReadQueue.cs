@@ -4,20 +4,21 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Reads that could not be served at once (rules R7 and R8). A read first waits for its read index, which comes from the local log under a
-/// lease and from the leader otherwise. It is then parked until that index is applied, unless it reads one key that no unapplied entry
-/// marks. One request to the leader covers all reads that arrived before it was sent.
+/// lease and from the leader otherwise. It is then parked until that index is applied, unless it reads one key or the users, and no
+/// unapplied entry marks them. One request to the leader covers all reads that arrived before it was sent.
 /// All times are <see cref="ServiceClock"/> times.
 /// </summary>
 internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rules, long nonce)
 {
     private readonly PriorityQueue<PendingRead, long> _parked = new();
 
-    /// <summary>Reads of one key by the leader's read index, until the log reaches that index and its marks are known.</summary>
+    /// <summary>Reads of one key or the users by the leader's read index, until the log reaches it and its marks are known.</summary>
     private readonly PriorityQueue<PendingRead, long> _aheadOfLog = new();
-    private readonly Queue<PendingRead> _byDeadline = new();
+    private readonly PriorityQueue<PendingRead, (long Deadline, long Number)> _byDeadline = new();
     private readonly List<PendingRead> _waiting = [];
 
     private long _requestId = rules.FirstReadId(nonce);
+    private long _added;
     private int _covered;
     private Instant _requestedAt;
     private Instant _commitRequestedAt;
@@ -31,7 +32,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="SendRequests"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
     {
-        var wake = _byDeadline.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never;
+        var wake = _byDeadline.TryPeek(out var oldest, out _) ? oldest.Deadline : Instant.Never;
         if (!hasLeader) return wake;
         if (_waiting.Count > 0) wake = Instant.Min(wake, _requestedAt + settings.RetryInterval);
         if (_parked.Count > 0) wake = Instant.Min(wake, _commitRequestedAt + settings.CommitRequestDelay);
@@ -47,11 +48,13 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
             return;
         }
 
-        var pending = new PendingRead(read, now + settings.RequestTimeout);
+        var pending = new PendingRead(read, now + (read.IsBrief ? settings.Lease : settings.RequestTimeout));
         if (leaseValid && TryServe(pending, IndexOf(read, state), state, now)) return;
-        _byDeadline.Enqueue(pending);
+        _byDeadline.Enqueue(pending, (pending.Deadline.Nanoseconds, _added++));
         Count++;
-        if (!leaseValid) _waiting.Add(pending);
+        if (leaseValid) return;
+        if (read.ReadIndex is { } index) Follow(pending, index, state, now);
+        else _waiting.Add(pending);
     }
 
     /// <summary>Takes the read index of all waiting reads from the local log, because the replica holds a lease (R7).</summary>
@@ -67,12 +70,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     public void OnReadIndexed(long requestId, LogIndex index, KeyValueState state, Instant now)
     {
         if (requestId != _requestId || _covered == 0) return; // The request was superseded.
-        for (var i = 0; i < _covered; i++)
-        {
-            if (_waiting[i].Read.Scope == ReadScope.Key && index > state.AppliedIndex) _aheadOfLog.Enqueue(_waiting[i], index.Value);
-            else ServeOrPark(_waiting[i], index, state, now);
-        }
-
+        for (var i = 0; i < _covered; i++) Follow(_waiting[i], index, state, now);
         _waiting.RemoveRange(0, _covered);
         _covered = 0;
     }
@@ -134,10 +132,17 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Refuses the reads whose deadline has passed.</summary>
     public void Expire(ReplyStatus status, Instant now)
     {
-        while (_byDeadline.TryPeek(out var oldest) && (oldest.Done || oldest.Deadline <= now))
+        while (_byDeadline.TryPeek(out var oldest, out _) && (oldest.Done || oldest.Deadline <= now))
         {
             _byDeadline.Dequeue();
             if (!oldest.Done) Refuse(oldest, status);
+        }
+
+        // A replica that stays behind would otherwise keep every refused read, and with it its client.
+        if (_parked.Count + _aheadOfLog.Count > 2 * Count)
+        {
+            RemoveDone(_parked);
+            RemoveDone(_aheadOfLog);
         }
 
         if (_waiting.Exists(static read => read.Done))
@@ -150,7 +155,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Refuses all reads.</summary>
     public void RefuseAll(ReplyStatus status)
     {
-        while (_byDeadline.TryDequeue(out var read))
+        while (_byDeadline.TryDequeue(out var read, out _))
         {
             if (!read.Done) Refuse(read, status);
         }
@@ -161,12 +166,34 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         _covered = 0;
     }
 
-    private LogIndex IndexOf(ClientRead read, KeyValueState state) =>
-        rules.ReadIndexOf(read.Scope == ReadScope.Key ? state.PendingOf(read.Key.Span) : state.LastLogIndex);
+    private static void RemoveDone(PriorityQueue<PendingRead, long> reads)
+    {
+        var open = reads.UnorderedItems.Where(static item => !item.Element.Done).ToList();
+        reads.Clear();
+        reads.EnqueueRange(open);
+    }
+
+    /// <summary>Returns the last entry of the log that may change what a read depends on.</summary>
+    private static LogIndex PendingFor(ClientRead read, KeyValueState state) => read.Scope switch
+    {
+        ReadScope.Key => state.PendingOf(read.Key.Span),
+        ReadScope.Users => state.UsersPending,
+        _ => state.LastLogIndex,
+    };
+
+    private LogIndex IndexOf(ClientRead read, KeyValueState state) => rules.ReadIndexOf(PendingFor(read, state));
 
     /// <summary>Returns the large entry that is being executed if a read could see a part of it; otherwise an applied index.</summary>
     private LogIndex ExecutingFor(ClientRead read, KeyValueState state) =>
-        Executing > state.AppliedIndex && read.Scope == ReadScope.Key ? LogIndex.Min(Executing, state.PendingOf(read.Key.Span)) : Executing;
+        Executing > state.AppliedIndex ? LogIndex.Min(Executing, PendingFor(read, state)) : Executing;
+
+    /// <summary>Continues a read that has the leader's read index. That is a committed index, so it holds in later epochs too.</summary>
+    private void Follow(PendingRead read, LogIndex index, KeyValueState state, Instant now)
+    {
+        read.Read.ReadIndex = index;
+        if (read.Read.Scope != ReadScope.WholeStore && index > state.AppliedIndex) _aheadOfLog.Enqueue(read, index.Value);
+        else ServeOrPark(read, index, state, now);
+    }
 
     private void ServeOrPark(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {

@@ -1,0 +1,113 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Access;
+
+/// <summary>
+/// Applies the <see cref="AccessRule"/> to one client's commands. One check covers all input that has arrived before it. Used by the thread
+/// that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class AccessGate(GatewayContext gateway, ClientState client, ProcessorWaits waits, ReplicaCall call)
+{
+    /// <summary>What has been found out since the last input arrived.</summary>
+    private UsersState _known;
+
+    /// <summary>True if the users are current, and the client's has been looked up in this time slice.</summary>
+    private bool _isOpen;
+
+    private bool _isReadBrief;
+    private ReplyStatus _readStatus;
+
+    /// <summary>The error for the command that <see cref="Delay"/> has last let pass; null if it may be executed.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>Notes that input has arrived. It may have been sent after any change of users.</summary>
+    public void OnReceived()
+    {
+        _known = UsersState.Unconfirmed;
+        OnTimeSlice();
+    }
+
+    /// <summary>Notes that the client has waited, perhaps for its own change of users, which the rest of its pipeline must see.</summary>
+    public void OnTimeSlice()
+    {
+        _isOpen = false;
+        call.ForgetReadIndex();
+        if (_known == UsersState.Current && gateway.View.State.AreUsersChanging)
+            _known = UsersState.Unconfirmed;
+    }
+
+    /// <summary>Records the outcome of the read that <see cref="Delay"/> has begun.</summary>
+    public void OnRead(ReplyStatus status)
+    {
+        var isServed = status == ReplyStatus.Committed;
+        gateway.UsersMonitor.OnRead(isServed);
+        _readStatus = status;
+        _known = isServed ? UsersState.Current : _isReadBrief ? UsersState.Outdated : UsersState.Unavailable;
+        if (isServed)
+            call.KeepReadIndex();
+    }
+
+    /// <summary>Returns the step that must precede a command; null if the command proceeds, or gets its <see cref="Error"/>.</summary>
+    public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments) => _isOpen ? null : Check(command, arguments);
+
+    private ProcessorStep? Check(CommandSpec command, RequestArguments arguments)
+    {
+        Error = null;
+        var users = _known == UsersState.Unconfirmed ? StateFor(command, arguments) : _known;
+        if (!client.TryRefreshUser(areUsersCurrent: users == UsersState.Current))
+        {
+            client.Close();
+            return ProcessorStep.Continue;
+        }
+
+        var step = AccessRule.Decide(users, isDiagnostic: users != UsersState.Current && IsDiagnostic(command));
+        switch (step)
+        {
+            case AccessStep.Run:
+                (_known, _isOpen) = (UsersState.Current, true);
+                return null;
+            case AccessStep.RunProvisionally:
+                client.Authentication.MarkProvisional();
+                return null;
+            case AccessStep.Read or AccessStep.Refuse when users != UsersState.Unconfirmed && FindRedirect(command, arguments) is { } moved:
+                Error = moved;
+                return null;
+            case AccessStep.Refuse:
+                Error = StatusErrors.For(_readStatus, gateway.View);
+                return null;
+            default:
+                _isReadBrief = step == AccessStep.ReadBriefly;
+                return waits.Synchronize(Continuation.AfterUsersRead, gateway.UsersMonitor.Scope, _isReadBrief);
+        }
+    }
+
+    private UsersState StateFor(CommandSpec command, RequestArguments arguments)
+    {
+        // No change of users affects the embedding application.
+        if (client.Authentication.IsPermanent && gateway.UsersMonitor.HasCaughtUp)
+            return UsersState.Current;
+
+        // The Sentinel port must answer at once during a failover. Only its logins depend on the users.
+        var state = gateway.UsersMonitor.State;
+        return state == UsersState.Unconfirmed && client.IsSentinel && !IsLogin(command, arguments) ? UsersState.Outdated : state;
+    }
+
+    private static bool IsLogin(CommandSpec command, RequestArguments arguments) =>
+        command.Name == "auth" || (command.Name == "hello" && arguments.Count > 2);
+
+    /// <summary>Includes the commands that are certain to be refused: any without a login, and EXEC after an error.</summary>
+    private bool IsDiagnostic(CommandSpec command) => client.IsSentinel || DiagnosticCommands.Contains(command) || client.User is null
+        || (command == CommandTable.Exec && client.Transaction is { IsAborted: true });
+
+    /// <summary>A shard that has lost its majority still sends clients to the others.</summary>
+    private string? FindRedirect(CommandSpec command, RequestArguments arguments) =>
+        gateway.UsersMonitor.HasCaughtUp && gateway.View.State.Shard is { } shard && command.Accepts(arguments.Count)
+            ? CommandRouter.Locate(command, arguments, shard, client.MayCrossSlots, out _)
+            : null;
+}

@@ -1,0 +1,38 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Access;
+
+/// <summary>Applies changes of users, and rule R36, to the clients that send no command. Used on the gateway actor's thread.</summary>
+internal sealed class AccessSweeper(GatewayContext gateway)
+{
+    private UserList? _users;
+
+    /// <summary>The last probe before the sweep from which on the users have been unconfirmed, and the time of that sweep.</summary>
+    private (long Probe, long Since)? _unconfirmed;
+
+    public void Sweep(IEnumerable<ClientState> clients, long now)
+    {
+        var monitor = gateway.UsersMonitor;
+        var unconfirmed = _unconfirmed is { } earlier && !monitor.IsConfirmedAfter(earlier.Probe)
+            ? earlier
+            : (Probe: monitor.LastProbe, Since: now);
+        var users = gateway.Users;
+        var needsProbe = false;
+        foreach (var client in clients)
+        {
+            // An idle client's provisional login is checked promptly, because it would otherwise be judged by later passwords.
+            if (users != _users || client.Authentication.CanBeConfirmed)
+                client.Connection.Signal(ClientSignals.UsersChanged);
+
+            var isSubscriber = client.IsSubscriberOrMonitor && !client.IsSentinel;
+            if (isSubscriber && now >= Deadline.After(Math.Max(unconfirmed.Since, client.ConnectedAt), gateway.Settings.RequestTimeout))
+                client.Drop("it is a subscriber, and this server has been unable to check its permissions for request-timeout");
+            needsProbe |= isSubscriber || client.Authentication.IsProvisional;
+        }
+
+        _users = users;
+        _unconfirmed = needsProbe && monitor.State != UsersState.Current ? unconfirmed : null;
+        monitor.Probe(needsProbe);
+    }
+}
