@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Storage.Recovery;
 
 namespace AkkaKv.Storage.Tests;
 
@@ -81,8 +82,51 @@ public sealed class DamageTests
         var without = new SimulatedFileSystem();
         foreach (var remaining in disk.Names.Where(other => other != name)) without.Put(remaining, disk.Content(remaining));
 
-        // Without its last segment, the storage looks like an older valid one. Only the leader can detect that (hazard H33).
-        if (name != SecondSegment) Assert.True(IsRefused(without, expected));
+        Assert.True(IsRefused(without, expected));
+    }
+
+    [Fact]
+    public void Start_protects_the_newest_segment_of_an_earlier_release_too()
+    {
+        var (disk, expected) = Prepare();
+        var content = disk.Content(FirstSegment);
+        content.AsSpan(Array.FindLastIndex(content, b => b != 0) / 512 * 512).Clear();
+        disk.Put(FirstSegment, content);
+        Assert.False(IsRefused(disk, expected));
+
+        disk.Delete(SecondSegment);
+
+        Assert.True(IsRefused(disk, expected));
+    }
+
+    [Theory]
+    [InlineData(FirstSegment)]
+    [InlineData(SecondSegment)]
+    public void Salvage_returns_the_entries_before_any_damage(string name)
+    {
+        var (disk, _) = Prepare();
+        var all = Salvage(disk);
+        var content = disk.Content(name);
+        Assert.Equal(26 - 6, all.Count);
+
+        var saved = 0;
+        for (var offset = 0; offset < content.Length; offset += 97)
+        {
+            var (cut, flipped) = (disk.Copy(), disk.Copy());
+            cut.Put(name, content[..offset]);
+            flipped.FlipBit(name, offset * 8L);
+
+            // An entry that was truncated later may remain at the end, so the last one is not compared.
+            var entries = Salvage(cut);
+            Assert.All([entries, Salvage(flipped)], found => Assert.Equal(all.Take(found.Count - 1), found.SkipLast(1)));
+            Assert.InRange(entries.Count, saved, Salvage(flipped).Count);
+            saved = entries.Count;
+        }
+
+        Assert.Equal(all.Count, saved);
+
+        static List<LogPosition> Salvage(SimulatedFileSystem files) =>
+            [.. new SalvagedStorage(files).ReadAfter(Records.At(1, 6)).Select(static entry => entry.Position)];
     }
 
     [Fact]

@@ -82,7 +82,11 @@ internal sealed class SegmentScanner
         while (offset < Length)
         {
             if (TryReadHeader(offset, out var header, out _) && header.Durable > end)
-                throw Damage(Offset, "a durable batch is corrupt");
+            {
+                var isContinued = offset == Offset && header.Durable.Segment > _number;
+                throw Damage(Offset, isContinued ? "the log continues in a later segment, which is missing" : "a durable batch is corrupt");
+            }
+
             offset = _window.FirstNonZero(offset + LogFormat.BlockBytes) / LogFormat.BlockBytes * LogFormat.BlockBytes;
         }
     }

@@ -35,7 +35,8 @@ namespace AkkaKv.Storage.Wal;
 /// <para>
 /// <em>Rotation.</em> A segment is preallocated as <c>log-next.wal</c>. On rotation its header is made durable, then it is renamed
 /// after the first index it may hold, and only then is the next one preallocated. Every named segment therefore has a durable header,
-/// and at most one segment in use still has the temporary name.
+/// and at most one segment in use still has the temporary name. The previous segment then gets a synced durability marker that points
+/// into the new one. Without that, a log whose newest file was deleted would pass for an older, complete one.
 /// </para>
 /// <para>
 /// An entry below the current segment's first index (after a truncation, or an installed snapshot, that reaches further back) also

@@ -148,6 +148,8 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     /// <exception cref="StorageFailureException">The disk is full, including the reserved space.</exception>
     internal void Start()
     {
+        // A crash may have interrupted the last rotation, and earlier releases write no such marker.
+        if (_segments is [.., var previous, _]) MarkContinued(previous);
         _source.Prepare();
         if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
             throw new StorageFailureException("pwrite", _files.Root, StorageFailureException.NoSpace);
@@ -255,6 +257,16 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         if (_offset + LogFormat.BlockBytes > Current.Length) return;
         BeginBatch();
         _builder.Write(Current.File, Current.Length, _sequence, _durable, _chain, out _);
+    }
+
+    /// <summary>Ends a segment with a marker that points into its durable successor, so that recovery notices if that is lost.</summary>
+    private void MarkContinued(LogSegment segment)
+    {
+        var (offset, sequence, chain) = segment.Tail;
+        if (offset + LogFormat.BlockBytes > segment.Length) return;
+        _builder.Begin(segment.Seed, offset);
+        _builder.Write(segment.File, segment.Length, sequence, _durable, chain, out _);
+        segment.File.Sync();
     }
 
     private BatchPlan Plan(ReadOnlySpan<DurableRecord> records)
@@ -369,6 +381,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         segment.File.Dispose();
         _snapshots.Reserve.RunWithReserve(() => _files.Rename(segment.File.Name, name)); // The directory may need another block.
         if (segment.IsReused || segment.First < Current.First) _files.SyncDirectory();
+        if (segment.First > Current.First) MarkContinued(Current); // Any other predecessor has its marker already.
         var named = segment with { File = _files.Open(name) };
 
         List<LogSegment> superseded;

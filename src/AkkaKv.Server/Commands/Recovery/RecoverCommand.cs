@@ -5,6 +5,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Recovery;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
@@ -21,6 +22,9 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     /// <summary>True to make a shard's data a store outside any deployment.</summary>
     public bool Detaches { get; init; }
 
+    /// <summary>True to accept damaged files; see <see cref="SalvagedStorage"/>.</summary>
+    public bool Salvages { get; init; }
+
     /// <param name="configured">Reads the configured servers, or returns null. It is called only if the data has no roster.</param>
     /// <param name="address">The server's id and address according to the command line.</param>
     /// <param name="isConfirmed">True to act without asking.</param>
@@ -36,9 +40,12 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
             return ExitCode.Success;
         }
 
-        using var storage = OfflineStorage.Open(files);
-        var data = SurvivingData.Read(storage, directory, output);
-        var ordinal = storage.Identity.Server;
+        using var storage = Salvages ? null : OfflineStorage.Open(files);
+        using var directoryLock = Salvages ? OfflineStorage.Lock(files) : null;
+        var data = storage is null
+            ? SurvivingData.Salvage(new SalvagedStorage(files), directory, output)
+            : SurvivingData.Read(storage, directory, output);
+        var ordinal = StorageIdentity.Read(files).Server;
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
@@ -55,7 +62,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         return ExitCode.Success;
     }
 
-    private void Replace(IFileSystem files, OfflineStorage storage, KeyValueState state, Roster roster)
+    private void Replace(IFileSystem files, OfflineStorage? storage, KeyValueState state, Roster roster)
     {
         var self = roster.Members[0];
         var folder = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
@@ -67,7 +74,8 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         output.WriteLine("Writing the new store...");
 
         // The new store will not show which release wrote the data.
-        InsecureClusterExemption.TryClaim(files, storage);
+        if (storage is not null)
+            InsecureClusterExemption.TryClaim(files, storage);
         StorageReplacement.Run(files, () => state.OpenViewForNewCluster(cluster, position, registry), folder);
         output.WriteLine($"Server {self.Id} is now the only server of cluster {cluster}. Start it as before, then add servers.");
         output.WriteLine($"The old files are in {Path.Combine(directory, folder)}. Delete them when you no longer need them.");
@@ -99,6 +107,8 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         output.WriteLine(
             $"Its log ends with {PointInTimeBackup.Describe(state.AppliedIndex, state.Timestamp)}, epoch {state.Applied.Epoch.Round}.");
         output.WriteLine("- Every write that the cluster acknowledged after that entry will be lost.");
+        if (Salvages)
+            output.WriteLine("- That includes changes of users and passwords. A backup or another server may have later data.");
         if (state.AppliedIndex - data.Committed is > 0 and var uncertain)
             output.WriteLine($"- Up to {uncertain} of the last entries may never have been committed. Their writes will take effect.");
         if (old?.Excludes(self) == true)

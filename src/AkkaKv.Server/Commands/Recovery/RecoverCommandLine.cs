@@ -13,6 +13,7 @@ internal static class RecoverCommandLine
         var data = new Option<string>("--data") { Description = "The stopped server's data directory.", HelpName = "DIR", Required = true };
         var yes = Flag("--yes", "Do not ask for confirmation.");
         var detach = Flag("--detach", "Make a shard's data a separate store, outside its deployment.");
+        var salvage = Flag("--salvage", "Accept damaged files, and keep the data that precedes the damage.");
         var config = Config("The cluster's configuration, which lists the servers if they have never changed.");
         var id = new Option<int?>("--server") { Description = "The server's id, if there is no --config.", HelpName = "ID" };
         var address = new AddressOptions();
@@ -21,12 +22,17 @@ internal static class RecoverCommandLine
             "Makes a new cluster of one server's data, if a majority is lost for good. Writes may be lost. "
             + "The server keeps its address, except for the hosts and ports that are given.")
         {
-            data, yes, detach, config, id,
+            data, yes, detach, salvage, config, id,
         };
         command.SetAction((parsed, _) => Task.Run(() =>
         {
             var answers = Console.IsInputRedirected ? null : Console.In;
-            return new RecoverCommand(parsed.GetValue(data)!, Console.Out, answers) { Detaches = parsed.GetValue(detach) }.Run(
+            var recovery = new RecoverCommand(parsed.GetValue(data)!, Console.Out, answers)
+            {
+                Detaches = parsed.GetValue(detach),
+                Salvages = parsed.GetValue(salvage),
+            };
+            return recovery.Run(
                 () => ProgramSettings.Read(parsed.GetValue(config), SettingVariables.OfProcess())?.Roster,
                 new SurvivorAddress(parsed.GetValue(id), address.ReadGiven(parsed)),
                 parsed.GetValue(yes));

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Recovery;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
@@ -19,14 +20,24 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
 
     /// <exception cref="StorageRefusedException">The storage has no data, or was written by a later release.</exception>
     /// <exception cref="DamagedDataException">The storage is damaged.</exception>
-    public static SurvivingData Read(OfflineStorage storage, string directory, TextWriter output)
+    public static SurvivingData Read(OfflineStorage storage, string directory, TextWriter output) =>
+        TryRead(storage.LoadSnapshot, position => storage.ReadAfter(position.Index), directory, output)
+        ?? throw new StorageRefusedException($"{directory} has never received any data. Recover from another server's directory");
+
+    /// <exception cref="StorageRefusedException">The storage was written by a later release.</exception>
+    /// <exception cref="DamagedDataException">Nothing is intact.</exception>
+    public static SurvivingData Salvage(SalvagedStorage storage, string directory, TextWriter output) =>
+        TryRead(storage.LoadSnapshot, storage.ReadAfter, directory, output) ?? throw new DamagedDataException(
+            $"{directory} has no intact snapshot, and no log from the first entry on. Use another server's directory, or a backup");
+
+    private static SurvivingData? TryRead(
+        Func<KeyValueState> load, Func<LogPosition, IEnumerable<Entry>> readAfter, string directory, TextWriter output)
     {
         try
         {
-            var data = Replay(storage, new ProgressReporter(output, "Replaying the log", "entries"));
-            return data.State.AppliedIndex > LogIndex.Zero
-                ? data
-                : throw new StorageRefusedException($"{directory} has never received any data. Recover from another server's directory");
+            var state = load();
+            var data = Replay(state, readAfter(state.Applied), new ProgressReporter(output, "Replaying the log", "entries"));
+            return state.AppliedIndex > LogIndex.Zero ? data : null;
         }
         catch (SnapshotDamagedException damaged)
         {
@@ -38,11 +49,10 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
         }
     }
 
-    private static SurvivingData Replay(OfflineStorage storage, ProgressReporter progress)
+    private static SurvivingData Replay(KeyValueState state, IEnumerable<Entry> entries, ProgressReporter progress)
     {
-        var state = storage.LoadSnapshot();
         var (committed, barrier) = (state.AppliedIndex, state.AppliedIndex);
-        foreach (var entry in storage.ReadAfter(state.AppliedIndex))
+        foreach (var entry in entries)
         {
             if (entry.Epoch != state.Applied.Epoch) barrier = entry.Index;
             if (entry.Index - barrier >= UncommittedMax) committed = entry.Index + -UncommittedMax;
