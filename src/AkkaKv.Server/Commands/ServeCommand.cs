@@ -45,6 +45,7 @@ internal static class ServeCommand
             await removed.DiscardAsync(
                 options.ServerId, options.DataDirectory, cluster => RemovedData.IsRunningAsync(join.WithDefaultsOf(options), cluster))
                 .ConfigureAwait(false);
+            await removed.AwaitRemovedPeersAsync(join.WithDefaultsOf(options), options.DataDirectory).ConfigureAwait(false);
         }
 
         var joining = new ClusterJoin(options, join) { IsFromSetting = !hasJoinOption };

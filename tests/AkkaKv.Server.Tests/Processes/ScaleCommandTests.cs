@@ -71,6 +71,23 @@ public sealed class ScaleCommandTests : ProcessTestBase
         Assert.Contains("Shard 2 has lost its data", lost.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Servers_of_a_removed_shard_can_be_restarted_one_at_a_time()
+    {
+        using var timeout = new CancellationTokenSource(6 * Wait.Timeout);
+        ChildProcess[] servers = [Serve(1, 1), Serve(1, 2), Serve(0, 1), Serve(0, 2)];
+        await Scale(2, 2).ApplyAsync(mayInit: true, timeout.Token);
+        await Scale(1, 2).ShrinkAsync(timeout.Token);
+
+        servers[0].Kill();
+        await Serve(1, 1).WaitForOutputAsync($"Stop or restart them too: {AddressOf(1, 2)}");
+        servers[1].Kill();
+        Serve(1, 2);
+
+        await Scale(2, 2).ApplyAsync(mayInit: false, timeout.Token);
+        Assert.Contains("has joined as shard 2", $"{Output}", StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--replicas 3 --from-replicas 1 --host 127.0.0.{id}", ExitCode.Success, "Nothing is to be removed")]
     [InlineData("--replicas 3 --host 127.0.0.1", ExitCode.BadConfiguration, "must contain {id}")]

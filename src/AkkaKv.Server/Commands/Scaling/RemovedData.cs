@@ -76,6 +76,31 @@ internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, Text
         files.DeleteDurably(FileNames.Discarding, pause: null);
     }
 
+    /// <summary>
+    /// Keeps a server without data from starting while its peers still run a shard that was removed. They would refill it, or leave it
+    /// with their list of members, and it could then not become part of a new store.
+    /// </summary>
+    public async Task AwaitRemovedPeersAsync(JoinOptions join, string directory)
+    {
+        if (deployment.IsEmpty || StartingRoster.MayExistIn(directory))
+            return;
+        var initializer = new StoreInitializer(join, isForced: false, ClusterTimeout);
+        ShardDirectory? shards = null;
+        var reported = "";
+        while (true)
+        {
+            var survey = await initializer.AskAsync(join.Servers, CancellationToken.None, toleratesRefusal: true).ConfigureAwait(false);
+            shards ??= survey.Stores.Any() ? ReadDirectory() : null;
+            var peers = string.Join(", ", survey.Stores.Where(server => IsRemovedShard(shards, server.Listing.Cluster)));
+            if (peers.Length == 0)
+                return;
+            if (peers != reported)
+                output.WriteLine($"Waiting for the other servers of the removed shard. Stop or restart them too: {peers}");
+            reported = peers;
+            await Task.Delay(RetryInterval).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>The directory may also hold an operator's files, such as a backup.</summary>
     private static bool IsDiscarded(string name) =>
         FileNames.IsPartOfStorage(name) || FileNames.IsTemporary(name) || name == FileNames.InsecureCluster;

@@ -107,8 +107,8 @@ internal sealed class ScaleCommand(ScaleLayout layout, ServerAddress login, Time
         else if (RemovedData.IsRemovedShard(directory, cluster))
         {
             throw new IOException(
-                $"The shard at {string.Join(", ", store.Addresses)} has been removed. Restart all these servers together, with "
-                + "--discard-removed or with empty data directories. In Kubernetes, delete their pods");
+                $"The shard at {string.Join(", ", store.Addresses)} has been removed. Restart all these servers with "
+                + "--discard-removed, or together with empty data directories. In Kubernetes, delete their pods");
         }
 
         await store.GrowAsync(cancellation).ConfigureAwait(false);
