@@ -252,7 +252,7 @@ internal sealed class KeyValueActor : ReplicationShell
 
         var (storage, state) = (recovered.Storage, recovered.Replica.State);
         if (storage.DiscardedInto is { } folder)
-            Log.Warning("Moved damaged data to {0}; this server will be refilled from the other servers", folder);
+            Log.Warning("Moved damaged data to {0}. This server is now empty", folder);
         Log.Info(
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);

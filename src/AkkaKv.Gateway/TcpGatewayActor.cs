@@ -8,6 +8,7 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.Graphs;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.InProcess;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
@@ -48,6 +49,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly GraphBuilder _graphBuilder;
     private readonly MemorySweeper _memory;
     private readonly AccessSweeper _access;
+    private readonly ConditionLog _conditions;
     private ClientLoopGroup? _loops;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
@@ -64,6 +66,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
         _memory = new MemorySweeper(_gateway);
         _access = new AccessSweeper(_gateway);
+        _conditions = new ConditionLog(_log);
         settings.Heap.EvictClients = _memory.Sweep;
         _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
@@ -349,6 +352,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         if (_gateway.CrossShardMessages.TakeDroppedCount() is > 0 and var dropped)
             _log.Warning("{0} messages to or from other shards missed some servers, because this shard is overloaded", dropped);
         _access.Sweep(_connections.Values.Select(static connection => connection.Client), now);
+        _conditions.Check(_gateway.View.Status, now);
         _primaries.Check();
         OnRefreshSentinel();
     }

@@ -179,6 +179,7 @@ internal sealed class ReplicaStorage : IDisposable
             Incarnation = Log.Incarnation,
             ClusterId = Log.ClusterId,
             Promised = Log.Promised,
+            HasDiscardedData = _files.List().Contains(FileNames.Emptied),
             State = state,
             Snapshot = Log.Base,
             Entries = entries.Read(),
@@ -329,6 +330,8 @@ internal sealed class ReplicaStorage : IDisposable
     private static void Quarantine(IFileSystem files, string folder)
     {
         var names = files.List().Where(name => name is not (FileNames.Lock or FileNames.Reserve or FileNames.Roster)).ToList();
+        if (!names.Remove(FileNames.Emptied)) files.Create(FileNames.Emptied).Dispose();
+        files.SyncDirectory();
         if (names.Remove(FileNames.Identity)) names.Insert(0, FileNames.Identity);
         foreach (var name in names) files.Quarantine(name, folder);
     }
@@ -348,6 +351,7 @@ internal sealed class ReplicaStorage : IDisposable
                 _files.PathOf(FileNames.Identity), 0, $"the cluster id is {identity.ClusterId}, but the log has {cluster}");
         }
 
+        if (_files.List().Contains(FileNames.Emptied)) _files.Delete(FileNames.Emptied);
         var updated = identity with { ClusterId = cluster };
         _reserve.RunWithReserve(() => updated.Write(_files));
         return updated;

@@ -41,6 +41,7 @@ public sealed class ScenarioTests
         ["an empty server bootstraps despite a claim"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
         ["matching ordinals hide a claim"] = (BootstrapScenarios.ReachedWithMatchingOrdinals, GuardedPlan, "R15: an empty"),
         ["bootstrap = off is ignored"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
+        ["a server bootstraps after discarding its data"] = (BootstrapScenarios.DiscardedData, ChangingPlan(1), "R15: an empty"),
         ["the permission of init lingers"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
         ["a second store never yields"] = (BootstrapScenarios.ClaimedAfterTheBootstrap, ChangingPlan(1), "R15: a second"),
         ["a confirmed store yields"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: a claim"),

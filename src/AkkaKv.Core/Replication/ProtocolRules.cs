@@ -111,6 +111,9 @@ internal class ProtocolRules
     /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
     public virtual bool PromiseCountsAsLeader => true;
 
+    /// <summary>R15: an empty store in place of discarded data would have neither its keys nor its passwords.</summary>
+    public virtual bool RemembersDiscardedData => true;
+
     /// <summary>R15: a server whose peers may all be unreachable is safe only if it waits for an operator.</summary>
     public virtual bool BootstrapsWithoutInit(BootstrapMode mode) => mode == BootstrapMode.Automatic;
 

@@ -34,6 +34,9 @@ internal sealed record RecoveredReplica
     /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the storage.</summary>
     public StoreOrigin Origin { get; init; } = StoreOrigin.Confirmed;
 
+    /// <summary>True if the storage has replaced damaged files, and has not been refilled (R12).</summary>
+    public bool HasDiscardedData { get; init; }
+
     /// <summary>The members of the last <see cref="Notice.ProofChanged"/>; null to take all members but learners as proven.</summary>
     public ImmutableArray<RosterMember>? Proven { get; init; }
 

@@ -32,6 +32,7 @@ internal sealed class Replica : IReplicaView
     private readonly DivergenceMonitor _divergence;
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
+    private readonly ElectionContacts _election;
     private readonly Acceptor _acceptor;
     private readonly RosterView _rosters;
     private readonly BootstrapGuard _guard;
@@ -83,9 +84,10 @@ internal sealed class Replica : IReplicaView
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
+        _election = new ElectionContacts(settings, clock);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _rosters = new RosterView(settings, Ready, _acceptor);
-        _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin);
+        _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin, recovered.HasDiscardedData);
         _proven = new ProvenMembers(settings, recovered.Proven, rules, Ready, clock.Now);
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
@@ -103,7 +105,7 @@ internal sealed class Replica : IReplicaView
         _shutdown = new CleanShutdown(settings, Ready, _acceptor, _leader, _incarnation);
         _status = new StatusPublisher(
             settings, clock, _time, _acceptor, _leader, _log, _disk, _applier, _leases, _snapshots, _divergence, _rosters, _guard, _proven,
-            _memory, _clients, _replay);
+            _memory, _clients, _replay, _election);
         _onEntryApplied = OnEntryApplied;
 
         RecoveredBytes = recovered.OmittedBytes;
@@ -481,7 +483,7 @@ internal sealed class Replica : IReplicaView
     {
         _guard.OnContact(prepare.Cluster, prepare.Configuration);
         if (_acceptor.RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
-        OnLeader(prepare.Configuration);
+        OnLeader(prepare.Epoch, prepare.Configuration);
         if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
         if (prepare.Epoch < _acceptor.Promised)
         {
@@ -501,8 +503,9 @@ internal sealed class Replica : IReplicaView
         Ready.Notices.Add(new Notice.EpochPromised(prepare.Epoch));
     }
 
-    private void OnLeader(ulong configuration)
+    private void OnLeader(Epoch epoch, ulong configuration)
     {
+        _election.OnLeader(epoch.Leader);
         _rosters.OnLeader(configuration);
         if (!_rosters.LacksRoster) _guard.OnLeader();
     }
@@ -532,6 +535,7 @@ internal sealed class Replica : IReplicaView
         if (from != _settings.Self) _rosters.OnInspect(from, inspect);
         _guard.OnContact(inspect.Cluster, inspect.Configuration);
         if (_acceptor.RefuseIdentity(inspect.Epoch, inspect.Cluster, inspect.Configuration)) return;
+        _election.OnInspect(from, inspect.Cluster);
         if (!_acceptor.IsSettled || _disk.IsStalled) return;
         var election = new ElectionStatus(_acceptor.Promised, _watch.TimeoutLeft, Eligibility, _leader.IsStandby)
         {
@@ -599,7 +603,7 @@ internal sealed class Replica : IReplicaView
     {
         _guard.OnContact(heartbeat.Cluster, heartbeat.Configuration);
         if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
-        OnLeader(heartbeat.Configuration);
+        OnLeader(heartbeat.Epoch, heartbeat.Configuration);
         _acceptor.ThrowIfStorageRolledBack(heartbeat, _log.Last);
         if (!_acceptor.Accepts(heartbeat)) return;
         var now = _clock.Now;

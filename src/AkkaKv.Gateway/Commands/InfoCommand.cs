@@ -211,6 +211,10 @@ internal static class InfoCommand
 
         Field(text, "server", IdOf(status.Id));
         Field(text, "cluster_id", status.ClusterId == ClusterId.None ? "" : status.ClusterId.ToString());
+
+        // Until a server has caught up, it may be part of a deployment without knowing it.
+        var hasCaughtUp = gateway.UsersMonitor.HasCaughtUp;
+        Field(text, "caught_up", hasCaughtUp ? 1 : 0);
         if (gateway.View.State.Shard is { } shard)
         {
             Field(text, "deployment_id", shard.Directory.Deployment.ToString());
@@ -224,6 +228,9 @@ internal static class InfoCommand
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
         Field(text, "store", status.Mode.ToString().ToLowerInvariant());
         Field(text, "ready", status.Ready ? 1 : 0);
+        Field(text, "server_state", ServerFacts.NameOf(ServerFacts.StateOf(status)));
+        Field(text, "write_refusal", ServerFacts.NameOf(ServerFacts.RefusalOf(status)));
+        Field(text, "cluster_condition", ServerFacts.NameOf(ClusterCondition.SeenBy(status).Kind));
         if (status.OperatorReason is { } reason)
             Field(text, "not_ready_reason", reason.ReplaceLineEndings(" "));
         Field(text, "lease", status.LeaseValid ? 1 : 0);

@@ -69,7 +69,8 @@ internal static class Diagnosis
                 id, name, "it is copying the data", "Wait. If this lasts, check its log, its disk and its network."),
             PeerCondition.Uninitialized => new(
                 id, name, "its data directory was empty, and it does not vote until it has copied the data",
-                "Keep the other servers running until it is ready. If it had data, check that its volume is mounted."),
+                "If it had data, check that its volume is mounted. It is refilled only while all other voters run, so start any that is "
+                + "down, or remove it with `member remove`."),
             _ => new(
                 id, name, "no other server receives messages from it",
                 "It is stopped, frozen or isolated. Start it, or check its log, its machine and its stream port."),

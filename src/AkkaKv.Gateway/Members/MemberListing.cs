@@ -48,7 +48,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     /// <summary>Whether the listing server has a store; null if its release does not say.</summary>
     public StoreStage? Stage { get; init; }
 
-    /// <summary>See <see cref="ReplicaStatus.OperatorReason"/>.</summary>
+    /// <summary>See <see cref="Readiness.OperatorReasonOf"/>.</summary>
     public string? OperatorReason { get; init; }
 
     /// <summary>The addresses, as <c>host:port</c>, at which the listing server looks for its cluster while it has no data.</summary>
@@ -82,7 +82,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             Former = [.. roster.Former.Select(static former => former.Id)],
             Server = roster.IdOf(status.Id),
             Stage = status.Stage,
-            OperatorReason = status.OperatorReason,
+            OperatorReason = Readiness.OperatorReasonOf(status),
         };
     }
 

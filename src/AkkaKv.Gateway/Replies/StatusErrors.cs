@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Gateway.Replies;
 
@@ -44,7 +45,7 @@ internal static class StatusErrors
 
     /// <summary>Like <see cref="For(ReplyStatus)"/>, but names the cause if the server waits for an operator.</summary>
     public static string For(ReplyStatus status, IReplicaView? replica) =>
-        status == ReplyStatus.Loading && replica?.Status.OperatorReason is { } reason
+        status == ReplyStatus.Loading && replica is not null && Readiness.OperatorReasonOf(replica.Status) is { } reason
             ? $"LOADING {reason}. The command was not executed"
             : For(status);
 

@@ -1,13 +1,14 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Shards;
 
 /// <summary>A store's part in a deployment, as one of its servers knows it. It is the reply to SHARD STATE.</summary>
 /// <param name="Listing">The store's current servers; null if this server does not know them.</param>
-/// <param name="State">Null if the store is not a shard of a deployment.</param>
+/// <param name="State">Null if the store is not a shard, or if the server is not ready and does not know yet.</param>
 internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
 {
     /// <summary>The id of the reporting server within its store.</summary>
@@ -15,6 +16,14 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
 
     /// <summary>Whether the reporting server is ready. The report of any other may be long out of date.</summary>
     public bool IsReady { get; init; }
+
+    /// <summary>Null in the report of release 0.3.0 or earlier.</summary>
+    public ServerState? ServerState { get; init; }
+
+    /// <summary>False only if the reporting server is known to have no data of a shard that has served.</summary>
+    public bool MayHaveShardData => State is { } state
+        ? !state.IsSuspended
+        : !IsReady && ServerState is not (Health.ServerState.Empty or Health.ServerState.Emptied or Health.ServerState.Stopped);
 
     /// <summary>The server's <c>redis-cluster</c> setting.</summary>
     public bool IsRedisClusterOn { get; init; }
@@ -66,6 +75,7 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
         {
             ServerId = (int)Field("server").Integer,
             IsReady = Field("ready").Integer == 1,
+            ServerState = ServerFacts.Parse<ServerState>(Find("server-state")?.Text),
             IsRedisClusterOn = Field("redis-cluster").Integer == 1,
             Level = (int)Field("level").Integer,
             Keys = Field("keys").Integer,
@@ -75,8 +85,9 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
             StagedBytes = Field("staged-bytes").Integer,
         };
 
-        RespValue Field(string name) =>
-            reply.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value] ? value : throw Invalid(name);
+        RespValue Field(string name) => Find(name) ?? throw Invalid(name);
+
+        RespValue? Find(string name) => reply.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value] ? value : null;
 
         static IOException Invalid(string name) => new($"The field '{name}' of the reply to SHARD STATE is missing or malformed.");
     }
@@ -88,11 +99,12 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
             ("server", ServerId), ("ready", IsReady ? 1 : 0), ("redis-cluster", IsRedisClusterOn ? 1 : 0), ("level", Level), ("keys", Keys),
             ("keys-to-send", KeysToSend), ("leftover-keys", LeftoverKeys), ("memory-bytes", MemoryBytes), ("staged-bytes", StagedBytes),
         ];
-        reply.Map(2 + numbers.Length);
+        reply.Map(3 + numbers.Length);
         Encoded("listing", Listing is null ? null : ShardEncoder.Encode(Listing));
         Encoded("state", State is null ? null : ShardEncoder.Encode(State));
         foreach (var (name, value) in numbers)
             reply.Field(name, value);
+        reply.Field("server-state", ServerState is { } known ? ServerFacts.NameOf(known) : "");
 
         void Encoded(string name, byte[]? bytes)
         {

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -22,11 +23,13 @@ internal static class ShardStateCommand
         // The status is read first, so that a server that has just loaded its data does not report the empty state as current.
         var gateway = context.Gateway;
         var status = gateway.View.Status;
+        var isCurrent = status.Ready && gateway.UsersMonitor.HasCaughtUp;
         var report = ShardReport.Of(gateway.View.State) with
         {
             Listing = gateway.Topology.OwnListing,
             ServerId = gateway.Topology.OwnServerId,
-            IsReady = status.Ready,
+            IsReady = isCurrent,
+            ServerState = ServerFacts.StateOf(status),
             IsRedisClusterOn = gateway.Settings.RedisCluster,
         };
         report.Write(context.Replies);

@@ -12,10 +12,9 @@ internal sealed class StoreHealthCheck(KeyValueStore store) : IHealthCheck
             _ when store.Failure is { } failure => HealthCheckResult.Unhealthy("This server has stopped after a fatal error.", failure),
             _ when Liveness.ReasonToRestart(Liveness.LongestStall(store.View, store.Gateway)) is { } reason =>
                 HealthCheckResult.Unhealthy($"This server should be restarted: {reason}."),
-            { OperatorReason: { } needed } => HealthCheckResult.Unhealthy($"Not ready: {needed}."),
-            { Ready: false } => HealthCheckResult.Unhealthy("This server has no leader, is catching up or is stopping."),
-            { RefusesGrowth: true } => HealthCheckResult.Degraded("Disks are full: only reads and deletions are served."),
-            { IsOutOfMemory: true } => HealthCheckResult.Degraded("max-memory is reached: only reads and deletions are served."),
+            { Ready: false } status =>
+                HealthCheckResult.Unhealthy($"Not ready: {Readiness.Explain(status, Liveness.LongestStall(store.View, store.Gateway))}."),
+            var status when ClusterCondition.SeenBy(status) is { Serves: false } condition => HealthCheckResult.Degraded($"{condition}"),
             _ => HealthCheckResult.Healthy("Reads and writes are served."),
         });
 }

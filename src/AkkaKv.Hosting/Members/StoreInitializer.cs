@@ -137,7 +137,7 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
         Report(isForced
             ? $"{cluster} exists already. It is now confirmed at {string.Join(", ", survey.Stores)}, and serves whatever other stores list."
             : $"{cluster} exists already. Nothing was changed.");
-        foreach (var server in survey.Servers.Where(static server => !server.HasStore))
+        foreach (var server in survey.Servers.Where(one => !one.HasStore || (!isForced && one.Listing.OperatorReason is not null)))
             Report($"{server}: {server.Listing.OperatorReason ?? "this server has no data yet"}.");
         foreach (var server in isForced ? survey.Missing : [])
             Report($"Not confirmed at {server}");

@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.Health;
+
 namespace AkkaKv.Server.Commands;
 
 /// <summary>What a server says about the store that it belongs to.</summary>
@@ -6,8 +8,11 @@ namespace AkkaKv.Server.Commands;
 /// <param name="IsReady">Whether it serves clients.</param>
 internal sealed record ClusterSighting(string Address, string Cluster, bool IsReady)
 {
-    /// <summary>The id of its deployment and its shard; null if its store is not a shard.</summary>
+    /// <summary>The id of its deployment and its shard; null if its store is not a shard, or if it does not know yet.</summary>
     public (string Deployment, long Id)? Shard { get; init; }
+
+    /// <summary>False if a null <see cref="Shard"/> proves nothing, because the server may not have applied its store's joining.</summary>
+    public bool KnowsShard { get; init; } = true;
 
     /// <summary>The client addresses of its cluster's members.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
@@ -22,27 +27,28 @@ internal static class ClusterConflict
         + "If a shard has lost all its data, put the new cluster in its place with `akkakv shard replace`. "
         + "If the clusters are meant to be separate, query them separately, and remove each one's addresses from the other.";
 
-    /// <summary>Returns a problem that names the servers of each cluster; null if there is no conflict.</summary>
-    public static Finding? Find(IEnumerable<ClusterSighting> servers)
+    /// <summary>Returns a condition that names the servers of each cluster; null if there is no conflict.</summary>
+    public static ClusterCondition? Find(IEnumerable<ClusterSighting> servers)
     {
         var stores = servers.Where(static server => server.Cluster.Length > 0).DistinctBy(static server => server.Address)
             .GroupBy(static server => server.Cluster).Select(static store => store.ToList()).ToList();
 
         // Stores that contend for a shard or an address are named without the other shards of their deployment.
         var involved = stores.FindAll(store => stores.Exists(other => other != store && (Claims(store, other) || Claims(other, store))));
-        if (involved.Count == 0 && stores.Count > 1 && !AreShardsOfOneDeployment(stores))
+        if (involved.Count == 0 && stores.Count > 1 && !MayBeShardsOfOneDeployment(stores))
             involved = stores;
-        return involved.Count == 0 ? null : new Finding(
-            Severity.Problem, $"The servers belong to {involved.Count} different clusters: {string.Join("; ", involved.Select(Describe))}",
-            Advice);
+        return involved.Count == 0 ? null : new ClusterCondition(
+            ConditionKind.DifferentClusters,
+            $"The servers belong to {involved.Count} different clusters: {string.Join("; ", involved.Select(Describe))}", Advice);
     }
 
     private static bool Claims(List<ClusterSighting> store, List<ClusterSighting> other) =>
         (ShardOf(store) is { } shard && shard == ShardOf(other))
         || store.Exists(server => other.Exists(claimed => server.Members.Contains(claimed.Address)));
 
-    private static bool AreShardsOfOneDeployment(List<List<ClusterSighting>> stores) =>
-        stores.Select(static store => ShardOf(store)?.Deployment).Distinct().ToList() is [not null];
+    private static bool MayBeShardsOfOneDeployment(List<List<ClusterSighting>> stores) => stores
+        .Where(static store => store.Exists(static server => server.KnowsShard || server.Shard is not null))
+        .Select(static store => ShardOf(store)?.Deployment).Distinct().ToList() is [] or [not null];
 
     /// <summary>A server that is still loading its data does not know its shard.</summary>
     private static (string Deployment, long Id)? ShardOf(List<ClusterSighting> store) =>

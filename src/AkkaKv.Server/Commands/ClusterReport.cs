@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Health;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
@@ -24,7 +26,9 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     public ImmutableArray<ClusterSighting> Sightings { get; init; } = [];
 
     /// <summary>The problem that the servers belong to different clusters; null if they do not.</summary>
-    public Finding? Conflict => ClusterConflict.Find(Sightings);
+    public ClusterCondition? Conflict => ClusterConflict.Find(Sightings);
+
+    public ClusterCondition Condition => Conflict ?? ClusterCondition.Of([.. Servers.Select(FactsOf), .. Unreached.Select(FactsOf)]);
 
     /// <summary>A remark on a leader that is a standby; null if the leader is not one.</summary>
     public Finding? StandbyLeader => !Servers.Any(static server => server.IsReady && server.Text("leader_standby") == "1") ? null : new(
@@ -35,12 +39,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public int ServingCount => Servers.Count(static server => server.IsReady) + Unreached.Count(static server => server.IsServing);
 
-    public bool IsChecksumDisputed => Servers.Any(static server => server.IsChecksumDisputed);
-
-    public bool IsHealthy => ServingCount == Count && !IsChecksumDisputed && Conflict is null;
-
-    /// <summary>True if the store has <c>redis-cluster = shard</c>, and is in no deployment.</summary>
-    public bool AwaitsDeployment => Servers.Any(static report => report.IsReady && report.Text("awaits_deployment") == "1");
+    public bool IsHealthy => Condition.Kind == ConditionKind.Healthy;
 
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
         CollectAsync(named, new ServerSurvey().QueryAsync, ConfirmationDelay);
@@ -106,6 +105,23 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     /// <summary>Returns the member that a report is from, or that has the address at which no server answered; null if unknown.</summary>
     public ClusterMember? MemberOf(ServerReport report) => Members.FirstOrDefault(member => IsOf(report, member));
+
+    private ServerFacts FactsOf(ServerReport report)
+    {
+        var member = MemberOf(report);
+        return new($"{member?.Id ?? (object)report.Server}", report.State, IsVoter: member is { Role: RosterRole.Voter } || IsAlias(member))
+        {
+            Refusal = report.Refusal,
+            IsDisputed = report.IsChecksumDisputed,
+            AwaitsDeployment = report.IsCurrent && report.Text("awaits_deployment") == "1",
+        };
+
+        // An address that does not answer stands for a member only if one is missing from the report.
+        bool IsAlias(ClusterMember? known) => known is null && (Members.IsEmpty || Count <= Members.Length);
+    }
+
+    private static ServerFacts FactsOf(UnreachedServer server) =>
+        new($"{server.Member.Id}", server.IsServing ? ServerState.Serving : ServerState.Silent, server.Member.Role == RosterRole.Voter);
 
     private static bool IsOf(ServerReport report, ClusterMember member) =>
         report.Problem is null ? report.Id == member.Id : report.Server == member.Address;

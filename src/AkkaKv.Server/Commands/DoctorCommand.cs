@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
 using AkkaKv.RespClient;
@@ -67,7 +68,7 @@ internal static class DoctorCommand
             .Where(static sick => !sick.Is(PeerCondition.Unreachable) && !sick.Member.IsInTransition)
             .Where(sick => !cluster.Servers.Any(report => report.Id == sick.Member.Id)).Select(static sick => sick.Finding))
         .Concat(MemberChecks.Run(cluster))
-        .Append(cluster.StandbyLeader).Append(cluster.Conflict).OfType<Finding>();
+        .Append(cluster.StandbyLeader).Append(cluster.Count == 0 ? null : Finding.Of(cluster.Condition)).OfType<Finding>();
 
     public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => deployment.Shards
         .SelectMany(static shard => CheckCluster(shard.Cluster).Select(found => found with { Message = $"{shard.Title}: {found.Message}" }))
@@ -97,6 +98,7 @@ internal static class DoctorCommand
                     "It is catching up, or cannot reach a majority. Check its log, and that the cluster and stream ports are open."),
                 _ when report.Text("aof_last_write_status") == "err" => new(
                     Severity.Problem, $"{report.Server}: the disk is full", "Delete keys, or add disk space."),
+                { Refusal: not WriteRefusal.None } => new(Severity.Good, $"{report.Server} serves reads and deletions"),
                 _ => new(Severity.Good, $"{report.Server} serves reads and writes"),
             };
             if (report.UnreadableSnapshot is { } unreadable)

@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.Health;
+
 namespace AkkaKv.Server.Commands;
 
 /// <summary>The severity of a <see cref="Finding"/>.</summary>
@@ -17,6 +19,10 @@ internal enum Severity
 /// <param name="Advice">How to fix it; empty if the check passed.</param>
 internal sealed record Finding(Severity Severity, string Message, string Advice = "")
 {
+    /// <summary>Returns null unless the whole cluster has a problem. Those of single servers have findings of their own.</summary>
+    public static Finding? Of(ClusterCondition? condition) =>
+        condition is { Serves: false } ? new(Severity.Problem, condition.Cause, condition.Advice) : null;
+
     public override string ToString() =>
         $"{Severity.ToString().ToLowerInvariant(),-8}{Message}{(Advice.Length == 0 ? "" : $"\n        {Advice}")}";
 }

@@ -113,7 +113,7 @@ internal static class ServerCommandLine
             HelpName = "ID",
         };
         var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
-        var discard = Flag("--discard-damaged", "Move damaged data aside, and resynchronize from the other servers.");
+        var discard = Flag("--discard-damaged", "Move damaged data aside, and wait to be refilled by the other servers.");
         var discardRemoved = Flag(
             "--discard-removed", "If this server was removed and its cluster still runs, delete its data, and wait to be added again.");
         var deployment = ServersOption.AsAddressList(new("--deployment")

@@ -13,6 +13,17 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 {
     public bool IsReady => Text("ready") == "1";
 
+    /// <summary>The server is ready, and has applied all that its store had committed when it started.</summary>
+    public bool IsCurrent => IsReady && Text("caught_up") != "0";
+
+    /// <summary>Releases up to 0.3.0 report no state, and their empty servers look like loading ones.</summary>
+    public ServerState State => Problem is not null ? ServerState.Silent
+        : ServerFacts.Parse<ServerState>(Text("server_state"))
+            ?? (IsReady ? ServerState.Serving : Text("store") == "voter" ? ServerState.Waiting : ServerState.Loading);
+
+    /// <summary>Releases up to 0.3.0 report none.</summary>
+    public WriteRefusal Refusal => ServerFacts.Parse<WriteRefusal>(Text("write_refusal")) ?? WriteRefusal.None;
+
     /// <summary>The server speaks the Redis Cluster protocol.</summary>
     public bool IsClusterMode => Text("cluster_enabled") == "1";
 
@@ -51,6 +62,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     public ClusterSighting Sighting => new($"{Server}", Text("cluster_id"), IsReady)
     {
         Shard = Text("deployment_id") is { Length: > 0 } deployment ? (deployment, Number("shard")) : null,
+        KnowsShard = IsCurrent || State == ServerState.Stopped,
         Members = [.. Members.Select(static member => member.ShortName)],
     };
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using AkkaKv.Gateway.Health;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Transfer;
@@ -18,7 +19,7 @@ internal static class StatusCommand
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
         var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
         output.Write(deployment is null ? Format(cluster) : Format(deployment));
-        return (deployment?.IsHealthy ?? cluster is { IsHealthy: true, AwaitsDeployment: false }) ? ExitCode.Success
+        return (deployment?.IsHealthy ?? cluster.IsHealthy) ? ExitCode.Success
             : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
     }
@@ -43,22 +44,24 @@ internal static class StatusCommand
             .. cluster.Servers.Select(report => FormatRow(report, index, cluster)),
             .. cluster.Unreached.Select(FormatRow),
         ];
+        var condition = cluster.Condition;
         var notes = cluster.Servers.Where(report => report.Problem is not null)
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
-            .Concat(cluster.Servers.Where(static report => report.OperatorReason is not null)
+            .Concat(cluster.Servers.Where(report => report.OperatorReason is not null && !condition.IsPermanent)
                 .Select(static report => $"{report.Server} is not ready: {report.OperatorReason}\n"))
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
             .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader)
-                .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).OfType<Finding>().Select(Format));
-        if (cluster.IsChecksumDisputed)
-            notes = notes.Append("The servers' data differs, and no majority agrees.\n");
+                .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).Append(Finding.Of(condition))
+                .OfType<Finding>().Select(Format));
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
-        var summary = cluster.Conflict is { } conflict
-            ? $"{Format(conflict)}The servers do not form one cluster."
-            : cluster.AwaitsDeployment
-            ? $"{serving} servers are ready, but the store has no slots until `akkakv shard add` or `akkakv shard replace` names it."
-            : $"{serving} servers serve reads and writes.";
+        var summary = condition.Kind switch
+        {
+            ConditionKind.DifferentClusters => "The servers do not form one cluster.",
+            ConditionKind.NoSlots => $"{serving} servers are ready, but the store has no slots.",
+            ConditionKind.DisksFull or ConditionKind.MemoryFull => $"{serving} servers serve reads and deletions, but add no data.",
+            _ => $"{serving} servers serve reads and writes.",
+        };
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{summary}\n";
     }
 

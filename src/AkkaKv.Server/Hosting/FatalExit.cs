@@ -17,6 +17,13 @@ namespace AkkaKv.Server.Hosting;
 /// </summary>
 internal static unsafe class FatalExit
 {
+    private const string DiscardAdvice = "Start this server with --discard-damaged, which moves its files aside. The other servers then "
+        + "refill it if they have a majority; otherwise `akkakv status` says what to do.";
+
+    private const string SalvageAdvice = "This is the store's only server, so nothing would refill it after --discard-damaged. To keep "
+        + "the data that precedes the damage, run `akkakv recover --salvage --data DIR --config FILE`, and start it again. To return to a "
+        + "backup, start it with a new, empty data directory, and run `akkakv init` and `akkakv restore --users BACKUP`.";
+
     /// <summary>How long the message may take. A write blocks for as long as nobody reads standard error.</summary>
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
 
@@ -31,6 +38,9 @@ internal static unsafe class FatalExit
 
     /// <summary>The exit code; <see cref="ExitCode.Success"/> until the first failure.</summary>
     private static int _code;
+
+    /// <summary>Returns whether the store has other servers, which may have an intact copy.</summary>
+    public static Func<bool> HasPeers { get; set; } = static () => true;
 
     /// <summary>The server that the message describes; null before there is one.</summary>
     public static ReplicaView? View { get; set; }
@@ -75,7 +85,7 @@ internal static unsafe class FatalExit
 
     private static string Describe(Exception reason) => reason switch
     {
-        DamagedDataException => $"{reason.Message} (start with --discard-damaged to resynchronize from the other servers)",
+        DamagedDataException => $"{reason.Message}. {(HasPeers() ? DiscardAdvice : SalvageAdvice)}",
         SoftwareTooOldException or StorageRefusedException or ConfigurationProblemException or IOException => reason.Message,
         StorageFailureException => $"The disk failed: {reason.Message}",
         InvariantException => $"Invariant violated: {reason}",

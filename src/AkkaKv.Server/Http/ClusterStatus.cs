@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands;
@@ -32,12 +33,31 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
         // These are the members of one store, so any other cluster id is a conflict, also that of another shard.
         var conflict = ClusterConflict.Find(servers.Select(static server =>
             new ClusterSighting((string)server["address"]!, (string?)server["cluster"] ?? "", (bool?)server["ready"] == true)));
+        var seen = ServerFacts.SeenBy(store.View.Status);
+        var condition = conflict ?? ClusterCondition.Of([.. servers.Select(server => FactsOf(server, seen))]);
         return new JsonObject
         {
             ["self"] = store.Options.ServerId,
             ["servers"] = new JsonArray(servers),
-            ["conflict"] = conflict is null ? null : new JsonObject { ["cause"] = conflict.Message, ["advice"] = conflict.Advice },
+            ["conflict"] = conflict is null ? null : Describe(conflict),
+            ["condition"] = Describe(condition),
         }.ToJsonString();
+    }
+
+    private static JsonObject Describe(ClusterCondition condition) =>
+        new() { ["name"] = ServerFacts.NameOf(condition.Kind), ["cause"] = condition.Cause, ["advice"] = condition.Advice };
+
+    /// <param name="seen">This server's view, which stands in for a status that is unavailable or of an older release.</param>
+    private static ServerFacts FactsOf(JsonNode status, IReadOnlyList<ServerFacts> seen)
+    {
+        var name = $"{status["id"]}";
+        var state = ServerFacts.Parse<ServerState>((string?)status["serverState"]) ?? seen.FirstOrDefault(one => one.Name == name)?.State;
+        return new(name, state ?? ServerState.Silent, IsVoter: (string?)status["role"] == RosterRole.Voter.ToName())
+        {
+            Refusal = ServerFacts.Parse<WriteRefusal>((string?)status["writeRefusal"]) ?? WriteRefusal.None,
+            IsDisputed = (bool?)status["checksumDisputed"] == true,
+            AwaitsDeployment = (bool?)status["awaitsDeployment"] == true,
+        };
     }
 
     private async Task<JsonNode> QueryAsync(ListedServer member, string authorization)

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using AkkaKv.Core;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
@@ -88,14 +89,8 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (StatusCodes.Status503ServiceUnavailable, Plain, $"restart this server: {reason}\n");
             case "/healthz":
                 return (StatusCodes.Status200OK, Plain, "ok\n");
-            case "/readyz" when store.View.Status.Ready:
-                return (StatusCodes.Status200OK, Plain, "ready\n");
-            case "/readyz" when store.View.Status.OperatorReason is { } needed:
-                return (StatusCodes.Status503ServiceUnavailable, Plain, $"not ready: {needed}\n");
             case "/readyz":
-                return (
-                    StatusCodes.Status503ServiceUnavailable, Plain,
-                    "not ready: this server has no leader, or is catching up, diverged or stopping\n");
+                return DescribeReadiness(store.View.Status);
             case "/primaryz" when store.Gateway.Gateway is { Topology.IsPrimary: true }:
                 return (StatusCodes.Status200OK, Plain, "primary\n");
             case "/primaryz":
@@ -122,6 +117,19 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             default:
                 return (StatusCodes.Status404NotFound, Plain, "not found\n");
         }
+    }
+
+    /// <summary>A full store stays ready, because its clients must still be able to read and to delete.</summary>
+    private (int Status, string Type, string Text) DescribeReadiness(ReplicaStatus status)
+    {
+        if (!status.Ready)
+        {
+            var cause = Readiness.Explain(status, Liveness.LongestStall(store.View, store.Gateway));
+            return (StatusCodes.Status503ServiceUnavailable, Plain, $"not ready: {cause}\n");
+        }
+
+        var condition = ClusterCondition.SeenBy(status);
+        return (StatusCodes.Status200OK, Plain, condition.Serves ? "ready\n" : $"ready\n{condition}\n");
     }
 
     /// <summary>All routes count as diagnostic (rule R36): keys are read through a client connection, which is checked again.</summary>

@@ -29,6 +29,10 @@ internal static class ServerStatus
             ["leader"] = status.Leader is { } leader ? store.Servers.IdOf(leader) : null,
             ["leaderStandby"] = status.IsLeaderStandby,
             ["notReadyReason"] = status.OperatorReason,
+            ["serverState"] = ServerFacts.NameOf(ServerFacts.StateOf(status)),
+            ["writeRefusal"] = ServerFacts.NameOf(ServerFacts.RefusalOf(status)),
+            ["awaitsDeployment"] = store.Gateway.Gateway is { Settings.AwaitsDeployment: true, UsersMonitor.HasCaughtUp: true }
+                && statistics.State.Shard is null,
             ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,
             ["epochSince"] = status.EpochSince / 1000,

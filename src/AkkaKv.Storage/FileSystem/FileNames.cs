@@ -28,6 +28,9 @@ internal static class FileNames
     /// <summary>Marks the storage of a removed server while its files are being deleted.</summary>
     public const string Discarding = "discarding";
 
+    /// <summary>Marks storage that has replaced damaged files, until it is refilled. Its server does not bootstrap by itself.</summary>
+    public const string Emptied = "emptied";
+
     /// <summary>See <see cref="DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 
@@ -76,7 +79,8 @@ internal static class FileNames
 
     /// <summary>Returns whether a file belongs to the storage, and not merely to its directory.</summary>
     public static bool IsPartOfStorage(string name) =>
-        name is Identity or Roster or Origin or Proof or Distrusted or NextSegment || IsSegment(name, out _) || IsSnapshot(name, out _);
+        name is Identity or Roster or Origin or Proof or Distrusted or Emptied or NextSegment
+        || IsSegment(name, out _) || IsSnapshot(name, out _);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
 

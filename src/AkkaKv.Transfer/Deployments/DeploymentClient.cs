@@ -65,11 +65,11 @@ internal sealed class DeploymentClient(DeploymentMap map) : IDisposable
         {
             try
             {
-                return new(shard, client.Read());
+                return new(shard, client.Read()) { Refusal = client.Refusal };
             }
             catch (IOException failure)
             {
-                return new(shard, null, failure.Message);
+                return new(shard, null, failure.Message) { Refusal = client.Refusal };
             }
         }
     }

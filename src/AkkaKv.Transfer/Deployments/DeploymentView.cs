@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
 
@@ -9,6 +10,9 @@ namespace AkkaKv.Transfer;
 /// <param name="Failure">Why there is no report; otherwise null.</param>
 internal sealed record ShardView(int Id, ShardReport? Report, string? Failure = null)
 {
+    /// <inheritdoc cref="ShardClient.Refusal"/>
+    public ServerFailure? Refusal { get; init; }
+
     /// <summary>The shard's own state, if a ready server has reported one.</summary>
     public ShardState? Current => Report is { IsReady: true } ? Report.State : null;
 

@@ -17,6 +17,8 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
     private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
 
+    private static readonly string[] RefusalCodes = ["LOADING", "WRONGPASS", "NOAUTH", "NOPERM"];
+
     private readonly ServerRotation _servers = new(named) { ReplyTimeout = ReplyTimeout };
 
     /// <summary>The server of the last report.</summary>
@@ -24,6 +26,9 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
 
     /// <summary>All known servers, beginning with <see cref="Server"/>.</summary>
     public IReadOnlyList<ServerAddress> Servers => _servers.All;
+
+    /// <summary>A server that is running, but has refused the login or the question of the last <see cref="Read"/>; or null.</summary>
+    public ServerFailure? Refusal { get; private set; }
 
     /// <summary>Returns false for the report of another cluster, to which an announced address may lead from this machine.</summary>
     public Func<ShardReport, bool> IsExpected { get; set; } = static _ => true;
@@ -38,6 +43,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         var report = ReadAny(out var failures);
         if (report is null && _servers.TryAwaitBusy(Servers))
             report = ReadAny(out failures);
+        Refusal = failures.Find(static failure => failure.Reason.Split(' ').Intersect(RefusalCodes).Any());
         return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
     }
 
@@ -81,7 +87,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     private ShardReport RequireReady() =>
         ReadCurrent() is { IsReady: true } report ? report : throw new ServerLostException($"{Server} is not ready");
 
-    /// <summary>Among servers that are not ready, prefers one that has loaded its state. Returns null if none has sent a report.</summary>
+    /// <summary>Among servers that are not ready, prefers one that has the shard's data. Returns null if none has sent a report.</summary>
     private ShardReport? ReadAny(out List<ServerFailure> failures)
     {
         (ServerAddress Server, ShardReport? Report) best = (Server, null);
@@ -92,10 +98,12 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         bool IsReady()
         {
             var report = ReadCurrent();
-            if (report.IsReady || best.Report?.State is null)
+            if (best.Report is null || RankOf(report).CompareTo(RankOf(best.Report)) > 0)
                 best = (Server, report);
             return report.IsReady;
         }
+
+        static (bool, bool, bool) RankOf(ShardReport report) => (report.IsReady, report.MayHaveShardData, report.State is not null);
     }
 
     /// <exception cref="ServerLostException">The server has not sent a report of this cluster.</exception>

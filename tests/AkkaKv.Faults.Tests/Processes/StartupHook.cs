@@ -13,25 +13,28 @@ internal static class StartupHook
     /// <summary>If set, the server simulates the next version, which has one extra command.</summary>
     public const string NextVersionVariable = "FAULTS_NEXT_VERSION";
 
+    /// <summary>If set, the extra command stores an empty value, as a bug on one server would.</summary>
+    public const string WrongResultVariable = "FAULTS_WRONG_RESULT";
+
     /// <summary>The control file of the server's <see cref="SlowDisk"/>.</summary>
     public const string SlowDiskVariable = "FAULTS_SLOW_DISK";
 
     public static void Initialize()
     {
         if (Environment.GetEnvironmentVariable(NextVersionVariable) is not null)
-            OperationTable.Added = [new FutureCommand()];
+            OperationTable.Added = [new FutureCommand(isWrong: Environment.GetEnvironmentVariable(WrongResultVariable) is not null)];
         if (Environment.GetEnvironmentVariable(SlowDiskVariable) is { } controlFile)
             new SlowDisk(controlFile).AttachToCurrentProcess();
     }
 
-    private sealed class FutureCommand() : Operation(
+    private sealed class FutureCommand(bool isWrong) : Operation(
         499, "string", "NOVELTY key value", "A command that only the next version has.", CommandFlags.Write, KeySpec.One)
     {
         public override int Level => FeatureLevel.Current + 1;
 
         internal override void Run(ref Execution x)
         {
-            x.Write(x.LookupForWrite(x[1]), x[2], Item.NoExpiry);
+            x.Write(x.LookupForWrite(x[1]), isWrong ? default : x[2], Item.NoExpiry);
             x.Reply.Ok();
         }
     }

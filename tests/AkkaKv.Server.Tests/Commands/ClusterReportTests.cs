@@ -93,7 +93,7 @@ public sealed class ClusterReportTests
         Assert.Equal(!isConflict, cluster.IsHealthy);
         Assert.Equal(
             isConflict ? "a:1, b:1 in cluster old (serving); c:1 in cluster new (not serving)" : null,
-            cluster.Conflict?.Message.Split("2 different clusters: ")[1]);
+            cluster.Conflict?.Cause.Split("2 different clusters: ")[1]);
     }
 
     [Fact]

@@ -12,6 +12,7 @@ internal static class BootstrapMutants
         With("an empty server bootstraps despite a claim", new Rules { IgnoresClaims = true }),
         With("matching ordinals hide a claim", new Rules { IgnoresAcceptedStreams = true }),
         With("bootstrap = off is ignored", new Rules { NeedsNoInit = true }),
+        With("a server bootstraps after discarding its data", new Rules { ForgetsDiscardedData = true }),
         With("the permission of init lingers", new Rules { StaysPermitted = true }),
         With("a second store never yields", new Rules { Yielding = static (_, _) => false }),
         With("a store yields to a typing error", new Rules { Yielding = static (origin, _) => !origin.IsConfirmed }),
@@ -40,6 +41,8 @@ internal static class BootstrapMutants
 
         public bool NeedsNoInit { get; init; }
 
+        public bool ForgetsDiscardedData { get; init; }
+
         public bool StaysPermitted { get; init; }
 
         public bool AcceptsAnySnapshot { get; init; }
@@ -47,6 +50,8 @@ internal static class BootstrapMutants
         public Func<StoreOrigin, Claim, bool>? Yielding { get; init; }
 
         public override bool HeedsAcceptedStreams => !IgnoresAcceptedStreams;
+
+        public override bool RemembersDiscardedData => !ForgetsDiscardedData;
 
         public override bool RemembersProof => !ForgetsProof;
 

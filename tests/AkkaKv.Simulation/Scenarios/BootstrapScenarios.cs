@@ -46,6 +46,24 @@ internal static class BootstrapScenarios
         second.ExpectServing(true);
     }
 
+    /// <summary>The only server of a store discards its files. It stays empty, also after a restart and an <c>init</c>.</summary>
+    public static void DiscardedData(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 1, BootstrapMode.Automatic);
+        var server = second.Servers[0];
+        second.IsReachable = false;
+        second.Start(0);
+        second.AwaitServing();
+        server.Kill();
+        server.DamageIdentity();
+        server.Start();
+        driver.RunUntil(() => server.IsUp, "the server discards its files");
+
+        second.Start(0);
+        second.Init(0);
+        second.ExpectNoBootstrap();
+    }
+
     /// <summary>The claim arrives after the bootstrap. The store yields across restarts, until an operator confirms it.</summary>
     public static void ClaimedAfterTheBootstrap(ScenarioDriver driver)
     {

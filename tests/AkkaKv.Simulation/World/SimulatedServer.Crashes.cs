@@ -76,6 +76,13 @@ internal sealed partial class SimulatedServer
         IsDamaged = true;
     }
 
+    /// <summary>Damages the files so that the next start is certain to refuse them.</summary>
+    public void DamageIdentity()
+    {
+        Disk.FlipBit("identity", 0);
+        IsDamaged = true;
+    }
+
     private void RefuseDisk(StorageRolledBackException found)
     {
         if (!WasRolledBack)

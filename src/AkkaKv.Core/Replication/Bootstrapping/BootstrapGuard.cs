@@ -6,8 +6,10 @@ namespace AkkaKv.Core.Replication;
 /// server, so one guard is enough to prevent it.
 /// </summary>
 /// <param name="origin">What the host has stored.</param>
+/// <param name="hasDiscardedData">See <see cref="RecoveredReplica.HasDiscardedData"/>.</param>
 internal sealed class BootstrapGuard(
-    ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, Acceptor acceptor, RosterView rosters, StoreOrigin origin)
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, Acceptor acceptor, RosterView rosters, StoreOrigin origin,
+    bool hasDiscardedData)
 {
     /// <summary>How long one request of <c>init</c> permits a bootstrap. The subcommand repeats it for as long as it runs.</summary>
     public static readonly TimeSpan PermitDuration = TimeSpan.FromSeconds(3);
@@ -38,6 +40,9 @@ internal sealed class BootstrapGuard(
 
     public bool IsConfirmed => origin.IsConfirmed;
 
+    /// <summary>True while the server is empty because it has discarded damaged data. That proves that its store has existed.</summary>
+    public bool HasDiscardedData => hasDiscardedData && rules.RemembersDiscardedData && acceptor.Mode != StoreMode.Voter;
+
     /// <summary>Whether this server now agrees to the bootstrap of a new cluster.</summary>
     public bool Consents
     {
@@ -45,14 +50,14 @@ internal sealed class BootstrapGuard(
         {
             var now = clock.Now;
             var isAllowed = rules.BootstrapsWithoutInit(settings.Bootstrap) || rules.IsPermitted(now, _permittedUntil);
-            var isClaimed = rules.PreventsBootstrap(_claim) || now < _refilledUntil;
+            var isClaimed = rules.PreventsBootstrap(_claim) || HasDiscardedData || now < _refilledUntil;
             return now < _forcedUntil || (isAllowed && rules.HasListened(now, _listensUntil) && !isClaimed);
         }
     }
 
     public StoreStage Stage => HasYielded ? StoreStage.Yielded
         : acceptor.Mode == StoreMode.Voter || rosters.Committed.IsLogged ? StoreStage.Initialized
-        : _claim is not null && _forcedUntil <= clock.Now ? StoreStage.Claimed
+        : (_claim is not null || HasDiscardedData) && _forcedUntil <= clock.Now ? StoreStage.Claimed
         : clock.Now < _permittedUntil ? StoreStage.Initializing
         : StoreStage.Empty;
 
@@ -62,10 +67,15 @@ internal sealed class BootstrapGuard(
         StoreStage.Yielded => BootstrapReasons.Yielded(origin.YieldedTo!),
         _ when clock.Now < _refilledUntil => null,
         StoreStage.Claimed or StoreStage.Empty when JoinProblem is { } problem => BootstrapReasons.CannotJoin(problem, _claim),
-        StoreStage.Claimed => BootstrapReasons.Claimed(_claim!, settings.Bootstrap),
+        StoreStage.Claimed => Obstacle,
         StoreStage.Empty => BootstrapReasons.Empty(settings.Bootstrap),
         _ => null,
     };
+
+    /// <summary>Why only <c>init --force</c> lets this empty server bootstrap; null if nothing shows that a store exists.</summary>
+    private string? Obstacle => _claim is not null ? BootstrapReasons.Claimed(_claim, settings.Bootstrap)
+        : HasDiscardedData ? BootstrapReasons.Discarded(hasPeers: rosters.Committed.Members.Length > 1)
+        : null;
 
     /// <returns>True if the store has just yielded.</returns>
     public bool OnClaim(Claim claim)
@@ -125,7 +135,7 @@ internal sealed class BootstrapGuard(
             return Reason;
         }
 
-        if (_claim is not null && !isForced) return BootstrapReasons.Claimed(_claim, settings.Bootstrap);
+        if (!isForced && Obstacle is { } obstacle) return obstacle;
         _permittedUntil = clock.Now + PermitDuration;
         if (isForced) _forcedUntil = _permittedUntil;
         return null;

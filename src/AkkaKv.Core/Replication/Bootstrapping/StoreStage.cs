@@ -9,7 +9,7 @@ internal enum StoreStage : byte
     /// <summary>The server has no data, and knows of no cluster.</summary>
     Empty,
 
-    /// <summary>The server has no data, and does not bootstrap because of a <see cref="Claim"/>.</summary>
+    /// <summary>The server has no data, and does not bootstrap because of a <see cref="Claim"/> or of discarded data.</summary>
     Claimed,
 
     /// <summary>The server has no data, and an operator's <c>init</c> permits it to bootstrap.</summary>

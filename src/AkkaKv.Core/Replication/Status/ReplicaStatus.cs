@@ -139,6 +139,21 @@ public sealed record ReplicaStatus
 
     internal StoreStage Stage { get; init; }
 
+    /// <inheritdoc cref="BootstrapGuard.HasDiscardedData"/>
+    internal bool HasDiscardedData { get; init; }
+
+    /// <summary>True if the replica follows a leader that has a majority and commits, whether or not it has caught up with it.</summary>
+    internal bool HasServingLeader { get; init; }
+
+    /// <inheritdoc cref="ElectionContacts.Searching"/>
+    internal ReplicaSet SearchingPeers { get; init; }
+
+    /// <inheritdoc cref="ElectionContacts.Empty"/>
+    internal ReplicaSet EmptyPeers { get; init; }
+
+    /// <inheritdoc cref="ElectionContacts.Leading"/>
+    internal ReplicaSet LeadingPeers { get; init; }
+
     /// <summary>Why the server will not serve until an operator acts, and what to run; null if it needs no operator (rule R15).</summary>
     internal string? OperatorReason { get; init; }
 }

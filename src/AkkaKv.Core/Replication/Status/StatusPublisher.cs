@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class StatusPublisher(
     ReplicationSettings settings, IClock clock, ClusterClock time, Acceptor acceptor, LeaderView leader, ReplicaLog log, PersistQueue disk,
     LogApplier applier, LeaseHolder leases, SnapshotExchange snapshots, DivergenceMonitor divergence, RosterView rosters,
-    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients, ReplayBoundary replay)
+    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients, ReplayBoundary replay, ElectionContacts election)
 {
     private volatile ReplicaStatus? _last;
     private Instant _dueAt;
@@ -42,6 +42,9 @@ internal sealed class StatusPublisher(
         // The backlog behind a large command does not make a ready server unready.
         var isCaughtUp = leader.Commit - state.AppliedIndex <= settings.EntriesInFlightOnLongLinkMax
             || (hasLargeCommands && _last?.Ready == true);
+
+        // R19: a full disk takes no entries while a majority has space, so this replica would not learn the result of any write.
+        var isLeftBehind = disk.Room <= DiskRoom.Short && leader.AreDisksFull == false;
         var role = isLeaderActive && acceptor.Promised.Leader == settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
         return new ReplicaStatus
         {
@@ -58,7 +61,7 @@ internal sealed class StatusPublisher(
             Snapshot = snapshots.Latest,
             LeaseValid = leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
-                && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !guard.HasYielded,
+                && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded,
             HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
             WaitsForEviction = clients.Admission.WaitsForEviction,
             Divergence = divergence.Repair.Divergence,
@@ -67,6 +70,11 @@ internal sealed class StatusPublisher(
             Roster = rosters.Committed,
             ProvenMembers = proven.Claimable,
             Stage = guard.Stage,
+            HasDiscardedData = guard.HasDiscardedData,
+            HasServingLeader = leader.IsServing && leader.IsBarrierCommitted,
+            SearchingPeers = election.Searching,
+            EmptyPeers = election.Empty,
+            LeadingPeers = election.Leading,
             OperatorReason = guard.Reason,
             Room = disk.Room,
             DiskWait = disk.Wait,

@@ -25,7 +25,7 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
     /// <summary>The problem that a store is not the shard that it is taken for; null if none is, or if a shard reports its own.</summary>
     public Finding? Conflict => Shards.Any(static shard => shard.Cluster.Conflict is not null)
         ? null
-        : ClusterConflict.Find(Named.Concat(Shards.SelectMany(static shard => shard.Cluster.Sightings)));
+        : Finding.Of(ClusterConflict.Find(Named.Concat(Shards.SelectMany(static shard => shard.Cluster.Sightings))));
 
     public bool IsHealthy => Shards.All(static shard => shard.Cluster.IsHealthy) && Conflict is null
         && !Findings.Any(static finding => finding.Severity == Severity.Problem);

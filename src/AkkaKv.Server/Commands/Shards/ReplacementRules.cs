@@ -22,18 +22,26 @@ internal static class ReplacementRules
             return "All servers of all shards, and of the new store, must run release 0.3.0 or later.";
         if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
             return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";
-        if (replaced.Report is { State.IsSuspended: false, IsReady: false } && store.Report.State is null)
-        {
-            return $"A server of shard {id} answers, and has its data. Start the shard's other servers, or see `akkakv recover`. "
-                + "To give that data up, stop the server first.";
-        }
-
+        var lost = others.Where(shard => alsoLost.Contains(shard.Id)).Prepend(replaced);
+        if (store.Report.State is null && lost.Select(shard => FindSurvivor(shard, listing)).OfType<string>().FirstOrDefault() is { } alive)
+            return $"{alive} Start the shard's other servers, or see `akkakv recover`. To give that data up, stop the server first.";
         if (id != 0 && store.Report.State is not { HasDefinitions: true } && view.First.Current is not { IsSuspended: false })
             return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
         return store.Report.State is { } state
             ? FindUnfit(view, id, state, store, others)
             : AdmissionRules.FindContent(store) ?? FindUnreachable(id, others.Where(shard => !alsoLost.Contains(shard.Id)));
     }
+
+    /// <summary>A server that has restarted without its majority may know neither its shard nor the current users.</summary>
+    /// <param name="successor">The new store, which may run at the addresses of the old one.</param>
+    private static string? FindSurvivor(ShardView shard, ShardListing successor) => shard switch
+    {
+        { Report.IsReady: true } => null,
+        { Report: { MayHaveShardData: true } report } when report.Listing?.Cluster != successor.Cluster =>
+            $"A server of shard {shard.Id} answers, and has its data or is still loading it.",
+        { Refusal: { } refusal } => $"A server of shard {shard.Id} is running, and may have its data: {refusal}.",
+        _ => null,
+    };
 
     /// <summary>The store may be an old copy, from before slots were moved.</summary>
     private static string? FindUnfit(DeploymentView view, int id, ShardState state, ClusterFacts store, List<ShardView> others)

@@ -107,18 +107,20 @@ function describeRole(server) {
   return server.refusesGrowth ? withRole(['full', 'warn']) : [role, 'good'];
 }
 
+const serves = condition => condition.name === 'healthy' || condition.name === 'degraded';
+
 function describeProblem(cause, className, advice) {
   const line = make('p');
   line.append(make('b', `${cause}.`, className), advice);
   return line;
 }
 
-function showProblems(servers, conflict) {
+function showProblems(servers, condition) {
   const lines = servers.flatMap(({ id, address, diagnosis, notReadyReason }) =>
     notReadyReason ? [describeProblem(`Server ${id} (${address}) waits for an operator`, 'bad', notReadyReason)]
       : diagnosis ? [describeProblem(`Server ${id} (${address}): ${diagnosis.cause}`, describeCondition(diagnosis)[1], diagnosis.advice)]
         : []);
-  if (conflict) lines.unshift(describeProblem(conflict.cause, 'bad', conflict.advice));
+  if (!serves(condition)) lines.unshift(describeProblem(condition.cause, 'bad', condition.advice));
   find('problems').replaceChildren(...lines);
   find('problems').hidden = lines.length === 0;
 }
@@ -158,23 +160,20 @@ function link(server, isSelf) {
   return anchor;
 }
 
-function showHealth(servers, conflict) {
+function showHealth(servers, condition) {
   const serving = servers.filter(server => server.ready || (server.isThere && !server.diagnosis)).length;
   const isSick = servers.some(server => server.diagnosis);
-  const isFull = servers.some(server => server.refusesGrowth);
   const health = find('health');
-  health.textContent = conflict ? 'The servers do not form one cluster.' : serving === 0 ? 'No server is ready.'
-    : serving < servers.length ? `${serving} of ${servers.length} servers are ready.`
-      : isFull ? 'All servers are ready, but memory or disk space is exhausted.'
-        : isSick ? 'All servers are ready, but not all are healthy.' : 'All servers are ready.';
-  health.className = conflict || serving === 0 ? 'bad' : serving < servers.length || isFull || isSick ? 'warn' : 'good';
+  const name = condition.name.replace('_', ' ');
+  health.textContent = serves(condition) ? `${condition.cause}.` : `Condition: ${name}.`;
+  health.className = !serves(condition) ? 'bad' : condition.name === 'degraded' || isSick ? 'warn' : 'good';
   const leader = servers.find(server => server.state === 'leader');
   find('leader').textContent = leader
     ? `${ownShard === null ? '' : `This is shard ${ownShard}. `}`
       + `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
       + `since ${clock(leader.epochSince)}).${leader.leaderStandby ? " It is a standby until the singleton's server is healthy." : ''}`
     : 'There is no leader.';
-  document.title = conflict ? 'AkkaKv: different clusters' : `AkkaKv: ${serving} of ${servers.length}`;
+  document.title = serves(condition) ? `AkkaKv: ${serving} of ${servers.length}` : `AkkaKv: ${name}`;
 }
 
 function showEvents(servers) {
@@ -267,7 +266,7 @@ async function poll() {
   try {
     const response = await fetch('cluster', { signal: AbortSignal.timeout(2000) });
     if (!response.ok) throw new Error(`status ${response.status}`);
-    const { self, servers, conflict } = await response.json();
+    const { self, servers, condition } = await response.json();
     for (const server of servers) server.rates = server.problem ? null : rates(server);
     const ownCluster = servers.find(server => server.id === self)?.cluster;
     for (const server of servers) server.isForeign = Boolean(ownCluster && server.cluster && server.cluster !== ownCluster);
@@ -275,8 +274,8 @@ async function poll() {
     for (const server of members) server.diagnosis = diagnose(server, members);
     otherServers = servers.filter(server => server.id !== self && server.page);
     ownShard = servers.find(server => server.id === self)?.shard ?? null;
-    showHealth(members, conflict);
-    showProblems(servers, conflict);
+    showHealth(members, condition);
+    showProblems(servers, condition);
     showServers(servers, self);
     showCharts(servers);
     showEvents(servers);

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Transfer;
@@ -36,6 +37,13 @@ public sealed class ReplacementRulesTests
         AssertRefused("Shard 1 is running at shard1:7001", Check(View(Done), Empty));
         AssertRefused("Shard 1 is running at shard1:7001", Check(View(Done), Recovered));
         AssertRefused("answers, and has its data", Check(View(Done, lonely), Empty));
+
+        var restarted = lonely.Report! with { State = null, Listing = null };
+        foreach (var state in new ServerState?[] { null, ServerState.Loading, ServerState.Waiting })
+            AssertRefused("has its data", Check(View(Done, new ShardView(1, restarted with { ServerState = state })), Empty));
+        var empty = new ShardView(1, restarted with { ServerState = ServerState.Emptied });
+        Assert.Null(Check(View(Done, empty), Empty));
+        AssertRefused("may have its data", Check(View(Done, empty with { Refusal = new(new("a", 1), "LOADING") }), Empty));
     }
 
     [Fact]

@@ -1,0 +1,151 @@
+using AkkaKv.Core;
+
+namespace AkkaKv.Gateway.Health;
+
+/// <summary>The conditions of a cluster. docs/troubleshoot.md has a row for each.</summary>
+internal enum ConditionKind : byte
+{
+    Healthy,
+    Degraded,
+    DisksFull,
+    MemoryFull,
+    Disputed,
+    NoSlots,
+    DifferentClusters,
+    Unreachable,
+    NotCreated,
+    Stopped,
+    NoLeader,
+    NoMajority,
+    MajorityLost,
+    DataLost,
+}
+
+/// <summary>
+/// The condition of one cluster, with its cause and the next step. The subcommands, the status page, the health checks and the log all
+/// derive it with <see cref="Of"/>, which is pure. Advice gives up data only if the servers that would have it answer without it.
+/// </summary>
+/// <param name="Cause">A sentence without its full stop.</param>
+/// <param name="Advice">What to do, in full sentences; empty if nothing is wrong.</param>
+internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string Advice = "")
+{
+    private const string Guide = "\"A majority is lost\" in docs/troubleshoot.md";
+
+    /// <summary>True if some server serves reads and all writes.</summary>
+    public bool Serves => Kind is ConditionKind.Healthy or ConditionKind.Degraded;
+
+    /// <summary>True if no wait, and no start of another server, can make the cluster serve again.</summary>
+    public bool IsPermanent => Kind is ConditionKind.MajorityLost or ConditionKind.DataLost;
+
+    /// <summary>Returns the condition as far as one server can tell.</summary>
+    public static ClusterCondition SeenBy(ReplicaStatus status) => Of(ServerFacts.SeenBy(status));
+
+    /// <param name="servers">All servers of one cluster, including those that do not answer.</param>
+    public static ClusterCondition Of(IReadOnlyList<ServerFacts> servers)
+    {
+        var serving = In(servers, ServerState.Serving);
+        return serving.Count > 0 ? WhileServing(serving, servers.Count) : WhileDown([.. servers.DistinctBy(static server => server.Name)]);
+    }
+
+    public override string ToString() => $"{Cause}. {Advice}".TrimEnd();
+
+    private static ClusterCondition WhileServing(List<ServerFacts> serving, int count)
+    {
+        if (serving.Exists(static server => server.Refusal == WriteRefusal.DisksFull))
+        {
+            return new(
+                ConditionKind.DisksFull, "No majority has disk space, so commands that add data get MISCONF",
+                "Delete keys, or add disk space. Writes resume after the next snapshot.");
+        }
+
+        if (serving.Exists(static server => server.Refusal == WriteRefusal.MemoryFull))
+        {
+            return new(
+                ConditionKind.MemoryFull, "The data has reached its memory limit, so commands that add data get OOM",
+                "Delete keys, raise max-memory, or enable eviction with max-memory-policy.");
+        }
+
+        if (serving.Exists(static server => server.IsDisputed))
+        {
+            return new(
+                ConditionKind.Disputed, "The servers' data differs, and no majority agrees",
+                "Take a backup from each server, then start any server that is down. See \"Diverged data\" in docs/troubleshoot.md.");
+        }
+
+        if (serving.Exists(static server => server.AwaitsDeployment))
+        {
+            return new(
+                ConditionKind.NoSlots, "The store has no slots, because redis-cluster is shard and no deployment lists it",
+                "Name it in `akkakv shard add` or `akkakv shard replace`.");
+        }
+
+        return serving.Count == count
+            ? new(ConditionKind.Healthy, "All servers serve reads and writes")
+            : new(
+                ConditionKind.Degraded, $"{serving.Count} of {count} servers serve reads and writes",
+                "`akkakv status` names the others, and says what to do.");
+    }
+
+    private static ClusterCondition WhileDown(List<ServerFacts> servers)
+    {
+        var voters = servers.FindAll(static server => server.IsVoter);
+        var majority = Quorum.Size(voters.Count);
+        var (silent, empty) = (In(servers, ServerState.Silent), In(servers, ServerState.Empty, ServerState.Emptied));
+        if (silent.Count == servers.Count)
+            return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses and the login.");
+        if (In(servers, ServerState.Stopped).Count > 0)
+        {
+            return new(
+                ConditionKind.Stopped, "The store has stopped, because it bootstrapped at an address that another store lists",
+                "Its servers name that store, and say how to return to it or to stay apart.");
+        }
+
+        var hasExisted = In(servers, ServerState.Waiting, ServerState.Emptied).Count > 0;
+        if (empty.Count == servers.Count && hasExisted)
+            return DataLost();
+        if (empty.Count + silent.Count == servers.Count && !hasExisted)
+            return NotCreated(silent);
+
+        var emptyVoters = empty.FindAll(static server => server.IsVoter);
+        if (hasExisted && emptyVoters.Count > 0 && voters.Count - emptyVoters.Count < majority)
+            return MajorityLost(emptyVoters, [.. servers.Except(empty)]);
+        if (In(voters, ServerState.Silent) is [_, ..] missing && In(voters, ServerState.Waiting, ServerState.Loading).Count < majority)
+        {
+            return new(
+                ConditionKind.NoMajority,
+                $"A leader needs {majority} of the {voters.Count} voters, but there is no answer from {Names(missing)}"
+                    + (emptyVoters.Count > 0 ? $", and no data on {Names(emptyVoters)}" : ""),
+                $"Start {Names(missing)}, or check the network. Only if that data is gone for good, use `akkakv recover`; see {Guide}.");
+        }
+
+        return new(
+            ConditionKind.NoLeader, "The servers are loading their data, electing a leader, or catching up",
+            "Wait. If this lasts, check their logs, their disks, and that their cluster and stream ports are open to each other.");
+    }
+
+    private static ClusterCondition NotCreated(List<ServerFacts> silent) => silent.Count > 0
+        ? new(
+            ConditionKind.NotCreated, $"No server that answers has data, and there is no answer from {Names(silent)}",
+            $"Start {Names(silent)}. A new cluster needs all its servers, and an existing one may have its data there.")
+        : new(
+            ConditionKind.NotCreated, "No server has data",
+            "If the store has had data, check that its volumes are mounted. For a new store, run `akkakv init`.");
+
+    private static ClusterCondition MajorityLost(List<ServerFacts> empty, List<ServerFacts> others) => new(
+        ConditionKind.MajorityLost, $"There is no data on {Names(empty)}, and too few voters remain to elect a leader that could copy it",
+        "If a volume is not mounted, mount it and restart its server. Otherwise stop all servers, run "
+        + $"`akkakv recover --data DIR --config FILE` on {(others.Count > 1 ? "the most recent of " : "")}{Names(others)}, and start that "
+        + $"server. Then add the others with `akkakv member add`, and start them with --join and empty data directories. See {Guide}.");
+
+    private static ClusterCondition DataLost() => new(
+        ConditionKind.DataLost, "The store has existed, but none of its servers has data any more",
+        "Stop all servers. To keep what is intact in discarded files, run `akkakv recover --salvage --data DIR/damaged-TIME --config FILE`"
+        + ", and start that server with this folder as --data. To return to a backup, start all servers with new, empty data directories, "
+        + "and run `akkakv init` and `akkakv restore --users BACKUP`.");
+
+    private static List<ServerFacts> In(IEnumerable<ServerFacts> servers, params ServerState[] states) =>
+        [.. servers.Where(server => states.Contains(server.State))];
+
+    private static string Names(List<ServerFacts> servers) =>
+        $"{(servers.Count > 1 ? "servers" : "server")} {string.Join(", ", servers.Select(static server => server.Name))}";
+}

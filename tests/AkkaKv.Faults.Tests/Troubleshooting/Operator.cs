@@ -1,0 +1,117 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace AkkaKv.Faults.Tests.Troubleshooting;
+
+/// <summary>Reads what the tools say about a cluster, and runs the commands that their advice quotes.</summary>
+internal sealed class Operator(ProcessCluster cluster, ICollection<string> seen)
+{
+    public const string Password = "secret";
+
+    private const int Keys = 200;
+
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false })
+    {
+        DefaultRequestHeaders = { Authorization = new("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes($"default:{Password}"))) },
+    };
+
+    public ProcessCluster Cluster => cluster;
+
+    public static RawClient LogIn(ServerUnderTest server)
+    {
+        var client = server.Connect();
+        client.Require("AUTH", "default", Password);
+        return client;
+    }
+
+    public static Task<string> RunAsync(string[] arguments, int? exitCode = 0, Dictionary<string, string>? environment = null) =>
+        ServerBuild.Current.RunAsync(arguments, exitCode, environment: new(environment ?? []) { ["AKKAKV_AUTH"] = Password });
+
+    /// <summary>Writes the keys and the password that must survive.</summary>
+    public static void Fill(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        client.Require(["MSET", .. Enumerable.Range(0, Keys).SelectMany(static key => new[] { $"{{k}}{key}", $"{key}" })]);
+        client.Require("CONFIG", "SET", "requirepass", Password);
+    }
+
+    public static void MoveAside(ServerUnderTest server) =>
+        Directory.Move(server.DataDirectory, $"{server.DataDirectory}.{Guid.NewGuid():N}");
+
+    /// <summary>Waits until the page of a server, <c>status</c> and <c>doctor</c> agree on a condition.</summary>
+    /// <param name="isLocal">True if the server also finds the condition by itself, for <c>/readyz</c> and its log.</param>
+    /// <returns>The output of <c>status</c>.</returns>
+    public async Task<string> ExpectAsync(string name, ServerUnderTest server, bool isLocal = false)
+    {
+        var (cause, advice, status, serves) = ("", "", "", name is "healthy" or "degraded");
+        await EventuallyAsync("the page and status", async () =>
+        {
+            var condition = JsonNode.Parse(await Http.TryGetStringAsync(server.UriOf("cluster")) ?? "{}")!["condition"];
+            (cause, advice) = ($"{condition?["cause"]}", serves ? "" : $"{condition?["advice"]}");
+            if ($"{condition?["name"]}" != name)
+                return false;
+            using var program = ServerBuild.Current.Start(["status", "--servers", server.Address, "-a", Password]);
+            var code = await program.ExitCodeAsync();
+            return Tells(status = program.Output) && code == (name == "healthy" ? 0 : 1);
+        });
+        if (!serves)
+        {
+            string[] doctor = ["doctor", "--servers", server.Address, "--data", cluster.Folder];
+            await EventuallyAsync("doctor", async () => Tells(await RunAsync(doctor, exitCode: 1)));
+        }
+
+        if (isLocal)
+        {
+            await EventuallyAsync("/readyz and the log", async () =>
+            {
+                using var response = await Http.GetAsync(server.UriOf("readyz"));
+                return Tells(await response.Content.ReadAsStringAsync()) && server.LogLinesWith(cause).Any(Tells);
+            });
+        }
+
+        seen.Add(name);
+        return status;
+
+        bool Tells(string text) =>
+            text.Contains(cause, StringComparison.OrdinalIgnoreCase) && text.Contains(advice.TrimEnd('.'), StringComparison.Ordinal);
+
+        Task EventuallyAsync(string tools, Func<Task<bool>> check) =>
+            server.Process.EventuallyAsync(check, $"{tools} report {name}", interval: Wait.HttpInterval);
+    }
+
+    /// <summary>Expects that no server answers, so that there is no page.</summary>
+    public async Task ExpectUnreachableAsync()
+    {
+        Assert.Contains("Start the servers", await RunAsync(["status", "--servers", cluster[1].Address], exitCode: 2));
+        seen.Add("unreachable");
+    }
+
+    /// <summary>Expects a healthy store with all that <see cref="Fill"/> has written.</summary>
+    public async Task ExpectIntactAsync(ServerUnderTest server)
+    {
+        await ExpectAsync("healthy", server);
+        Assert.StartsWith("-NOAUTH", server.Ask("GET {k}0"), StringComparison.Ordinal);
+        using var client = LogIn(server);
+        var values = client.Require(["MGET", .. Enumerable.Range(0, Keys).Select(static key => $"{{k}}{key}")]);
+        Assert.Equal(Enumerable.Range(0, Keys).Select(static key => $"{key}"), values.Items.Select(static value => value.Text));
+        client.Require("SET", "{k}written", "1");
+    }
+
+    /// <summary>Runs the command that the advice quotes, with its placeholders filled in for a server.</summary>
+    /// <param name="more">What the subcommand's help asks for, such as the servers or a confirmation.</param>
+    public Task<string> FollowAsync(string advice, string subcommand, ServerUnderTest server, params string[] more)
+    {
+        var quoted = Regex.Match(advice, $"`akkakv ({subcommand}[^`]*)`");
+        Assert.True(quoted.Success, $"The advice does not name '{subcommand}':\n{advice}");
+        var words = quoted.Groups[1].Value.Split(' ').Select(word => word switch
+        {
+            "DIR" => server.DataDirectory,
+            "DIR/damaged-TIME" => Directory.GetDirectories(server.DataDirectory, "damaged-*").Single(),
+            "FILE" when subcommand == "recover" => cluster.ConfigFile,
+            "FILE" or "BACKUP" => cluster.At("saved.backup"),
+            _ => word,
+        });
+        return RunAsync([.. words, .. more]);
+    }
+}
