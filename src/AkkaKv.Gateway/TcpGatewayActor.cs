@@ -66,7 +66,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
         _memory = new MemorySweeper(_gateway);
         _access = new AccessSweeper(_gateway);
-        _conditions = new ConditionLog(_log);
+        _conditions = new ConditionLog(_gateway, _log);
         settings.Heap.EvictClients = _memory.Sweep;
         _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
@@ -352,7 +352,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         if (_gateway.CrossShardMessages.TakeDroppedCount() is > 0 and var dropped)
             _log.Warning("{0} messages to or from other shards missed some servers, because this shard is overloaded", dropped);
         _access.Sweep(_connections.Values.Select(static connection => connection.Client), now);
-        _conditions.Check(_gateway.View.Status, now);
+        _conditions.Check(now);
         _primaries.Check();
         OnRefreshSentinel();
     }

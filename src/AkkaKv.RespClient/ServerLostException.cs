@@ -19,4 +19,7 @@ internal sealed class ServerLostException : Exception
 
     /// <summary>The reason why the last connection attempt failed; null if an established connection was lost.</summary>
     public string? Reason { get; init; }
+
+    /// <inheritdoc cref="ServerFailure.IsAbsent"/>
+    public bool IsAbsent { get; init; }
 }

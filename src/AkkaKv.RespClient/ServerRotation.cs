@@ -7,6 +7,9 @@ namespace AkkaKv.RespClient;
 /// <summary>Why a server could not be used.</summary>
 internal sealed record ServerFailure(ServerAddress Server, string Reason)
 {
+    /// <summary>True if nothing accepts connections at the address, or another store does. Otherwise the server may be running.</summary>
+    public bool IsAbsent { get; init; }
+
     public override string ToString() => $"{Server} ({Reason})";
 }
 
@@ -124,7 +127,7 @@ internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisp
             }
             catch (ServerLostException lost)
             {
-                failures.Add(new ServerFailure(Current, lost.Reason ?? lost.Message));
+                failures.Add(new ServerFailure(Current, lost.Reason ?? lost.Message) { IsAbsent = lost.IsAbsent });
             }
 
             MoveNext();
@@ -194,7 +197,11 @@ internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisp
     public void Dispose() => Disconnect();
 
     private static ServerLostException Unreachable(List<ServerFailure> failures) =>
-        new($"Could not connect to any server: {string.Join(", ", failures)}.") { Reason = failures[^1].Reason };
+        new($"Could not connect to any server: {string.Join(", ", failures)}.")
+        {
+            Reason = failures[^1].Reason,
+            IsAbsent = failures[^1].IsAbsent,
+        };
 
     private void Connect()
     {
@@ -217,13 +224,15 @@ internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisp
         }
         catch (Exception failure) when (failure is IOException or SocketException or InvalidDataException or OperationCanceledException)
         {
+            var isAbsent = Connection is null && failure is SocketException or OperationCanceledException;
             Disconnect();
-            return new ServerFailure(Current, failure switch
+            var reason = failure switch
             {
                 OperationCanceledException or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } } => TimedOut,
                 EndOfStreamException when Current.Tls is null => "the server closed the connection; it may require TLS (--tls)",
                 _ => (failure.InnerException ?? failure).Message,
-            });
+            };
+            return new ServerFailure(Current, reason) { IsAbsent = isAbsent };
         }
     }
 }

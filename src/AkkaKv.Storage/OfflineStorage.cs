@@ -39,7 +39,10 @@ internal sealed class OfflineStorage : IDisposable
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     public static OfflineStorage Open(IFileSystem files)
     {
-        var directoryLock = Lock(files);
+        StorageReplacement.ThrowIfSwitching(files);
+        if (!files.List().Contains(FileNames.Identity))
+            throw new StorageRefusedException($"{files.Root} is not an AkkaKv data directory");
+        var directoryLock = files.Lock(FileNames.Lock);
         try
         {
             return new OfflineStorage(files, directoryLock);
@@ -49,16 +52,6 @@ internal sealed class OfflineStorage : IDisposable
             directoryLock.Dispose();
             throw;
         }
-    }
-
-    /// <summary>Locks a directory without reading its data.</summary>
-    /// <exception cref="StorageRefusedException">The directory is in use, contains no storage, or is inaccessible.</exception>
-    public static IDisposable Lock(IFileSystem files)
-    {
-        StorageReplacement.ThrowIfSwitching(files);
-        return files.List().Contains(FileNames.Identity)
-            ? files.Lock(FileNames.Lock)
-            : throw new StorageRefusedException($"{files.Root} is not an AkkaKv data directory");
     }
 
     /// <summary>Opens the snapshot, or returns null if there is none.</summary>
@@ -82,7 +75,9 @@ internal sealed class OfflineStorage : IDisposable
     /// <param name="bytesMax">The size limit. The first entry is returned even if it is larger.</param>
     /// <returns>Consecutive entries; empty if the log does not contain <paramref name="from"/>.</returns>
     /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
-    public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) => _log.Read(_files, from, bytesMax);
+    public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) =>
+        new LogReader(_files, _log.Content.Index, number => _log.Segments.FirstOrDefault(segment => segment.Number == number))
+            .Read(from, bytesMax);
 
     public void Dispose()
     {

@@ -1,5 +1,5 @@
 using AkkaKv.Core;
-using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.Salvage;
 
 namespace AkkaKv.Storage.Tests;
 
@@ -124,6 +124,12 @@ public sealed class DamageTests
         }
 
         Assert.Equal(all.Count, saved);
+
+        // Neither the identity, nor a segment's header, nor an entry that the snapshot covers is needed.
+        disk.Delete("identity");
+        disk.FlipBit(name, 0);
+        disk.FlipBit(FirstSegment, 2_000 * 8);
+        Assert.Equal(all, Salvage(disk));
 
         static List<LogPosition> Salvage(SimulatedFileSystem files) =>
             [.. new SalvagedStorage(files).ReadAfter(Records.At(1, 6)).Select(static entry => entry.Position)];

@@ -230,7 +230,9 @@ internal static class InfoCommand
         Field(text, "ready", status.Ready ? 1 : 0);
         Field(text, "server_state", ServerFacts.NameOf(ServerFacts.StateOf(status)));
         Field(text, "write_refusal", ServerFacts.NameOf(ServerFacts.RefusalOf(status)));
-        Field(text, "cluster_condition", ServerFacts.NameOf(ClusterCondition.SeenBy(status).Kind));
+        Field(text, "cluster_condition", ServerFacts.NameOf(ClusterCondition.SeenBy(status, gateway).Kind));
+        foreach (var member in status.Roster is null ? [] : ServerFacts.SeenBy(status))
+            Field(text, $"member{member.Name}_state", ServerFacts.NameOf(member.State));
         if (status.OperatorReason is { } reason)
             Field(text, "not_ready_reason", reason.ReplaceLineEndings(" "));
         Field(text, "lease", status.LeaseValid ? 1 : 0);

@@ -31,6 +31,12 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 {
     private const string Guide = "\"A majority is lost\" in docs/troubleshoot.md";
 
+    /// <summary>It names no server, because discarded files may hold more than an intact server that was behind.</summary>
+    private const string RecoveryAdvice = "If a volume is not mounted, mount it and restart its server. Otherwise stop all servers, and "
+        + "run `akkakv recover --salvage --data DIR --config FILE` on each, which reports its data and then asks. Confirm only where the "
+        + "data is most recent, and start that server. Add any others with `akkakv member add`, move their data directories aside, and "
+        + $"start them with --join. See {Guide}, and \"Damaged data\" there if a backup is more recent.";
+
     /// <summary>True if some server serves reads and all writes.</summary>
     public bool Serves => Kind is ConditionKind.Healthy or ConditionKind.Degraded;
 
@@ -39,6 +45,11 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 
     /// <summary>Returns the condition as far as one server can tell.</summary>
     public static ClusterCondition SeenBy(ReplicaStatus status) => Of(ServerFacts.SeenBy(status));
+
+    /// <summary>Like <see cref="SeenBy(ReplicaStatus)"/>, with the slots, which matter only while the server is ready.</summary>
+    /// <param name="gateway">Null before the gateway has started.</param>
+    public static ClusterCondition SeenBy(ReplicaStatus status, GatewayContext? gateway) =>
+        Of(ServerFacts.SeenBy(status, ServerFacts.HasNoSlotsAt(gateway)));
 
     /// <param name="servers">All servers of one cluster, including those that do not answer.</param>
     public static ClusterCondition Of(IReadOnlyList<ServerFacts> servers)
@@ -55,7 +66,7 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         {
             return new(
                 ConditionKind.DisksFull, "No majority has disk space, so commands that add data get MISCONF",
-                "Delete keys, or add disk space. Writes resume after the next snapshot.");
+                "Start any server that is down, and add disk space. Deleting keys also works, while a majority of the voters serves.");
         }
 
         if (serving.Exists(static server => server.Refusal == WriteRefusal.MemoryFull))
@@ -72,11 +83,11 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
                 "Take a backup from each server, then start any server that is down. See \"Diverged data\" in docs/troubleshoot.md.");
         }
 
-        if (serving.Exists(static server => server.AwaitsDeployment))
+        if (serving.Exists(static server => server.HasNoSlots))
         {
             return new(
-                ConditionKind.NoSlots, "The store has no slots, because redis-cluster is shard and no deployment lists it",
-                "Name it in `akkakv shard add` or `akkakv shard replace`.");
+                ConditionKind.NoSlots, "The store has no slots, because no deployment has added it, or its shard is replaced or outdated",
+                "Name a new store in `akkakv shard add` or `akkakv shard replace`. For any other, run `akkakv status` at another shard.");
         }
 
         return serving.Count == count
@@ -92,7 +103,15 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         var majority = Quorum.Size(voters.Count);
         var (silent, empty) = (In(servers, ServerState.Silent), In(servers, ServerState.Empty, ServerState.Emptied));
         if (silent.Count == servers.Count)
-            return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses and the login.");
+            return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses.");
+        if (In(servers, ServerState.Refusing) is [_, ..] refusing)
+        {
+            return new(
+                ConditionKind.Unreachable, $"The condition is unknown, because the connection or the login is refused by {Names(refusing)}",
+                "A server that has restarted or lost its data may know only the users of its configuration. Log in as one of those, or "
+                + "read its /readyz, which needs no login.");
+        }
+
         if (In(servers, ServerState.Stopped).Count > 0)
         {
             return new(
@@ -102,13 +121,13 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 
         var hasExisted = In(servers, ServerState.Waiting, ServerState.Emptied).Count > 0;
         if (empty.Count == servers.Count && hasExisted)
-            return DataLost();
+            return new(ConditionKind.DataLost, "The store has existed, but none of its servers has data any more", RecoveryAdvice);
         if (empty.Count + silent.Count == servers.Count && !hasExisted)
             return NotCreated(silent);
 
         var emptyVoters = empty.FindAll(static server => server.IsVoter);
         if (hasExisted && emptyVoters.Count > 0 && voters.Count - emptyVoters.Count < majority)
-            return MajorityLost(emptyVoters, [.. servers.Except(empty)]);
+            return MajorityLost(emptyVoters);
         if (In(voters, ServerState.Silent) is [_, ..] missing && In(voters, ServerState.Waiting, ServerState.Loading).Count < majority)
         {
             return new(
@@ -131,17 +150,9 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
             ConditionKind.NotCreated, "No server has data",
             "If the store has had data, check that its volumes are mounted. For a new store, run `akkakv init`.");
 
-    private static ClusterCondition MajorityLost(List<ServerFacts> empty, List<ServerFacts> others) => new(
+    private static ClusterCondition MajorityLost(List<ServerFacts> empty) => new(
         ConditionKind.MajorityLost, $"There is no data on {Names(empty)}, and too few voters remain to elect a leader that could copy it",
-        "If a volume is not mounted, mount it and restart its server. Otherwise stop all servers, run "
-        + $"`akkakv recover --data DIR --config FILE` on {(others.Count > 1 ? "the most recent of " : "")}{Names(others)}, and start that "
-        + $"server. Then add the others with `akkakv member add`, and start them with --join and empty data directories. See {Guide}.");
-
-    private static ClusterCondition DataLost() => new(
-        ConditionKind.DataLost, "The store has existed, but none of its servers has data any more",
-        "Stop all servers. To keep what is intact in discarded files, run `akkakv recover --salvage --data DIR/damaged-TIME --config FILE`"
-        + ", and start that server with this folder as --data. To return to a backup, start all servers with new, empty data directories, "
-        + "and run `akkakv init` and `akkakv restore --users BACKUP`.");
+        RecoveryAdvice);
 
     private static List<ServerFacts> In(IEnumerable<ServerFacts> servers, params ServerState[] states) =>
         [.. servers.Where(server => states.Contains(server.State))];

@@ -1,11 +1,10 @@
 using Akka.Event;
-using AkkaKv.Core;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Health;
 
 /// <summary>Logs a <see cref="ClusterCondition"/> that lasts, and its end. Used on the gateway actor's thread.</summary>
-internal sealed class ConditionLog(ILoggingAdapter log)
+internal sealed class ConditionLog(GatewayContext gateway, ILoggingAdapter log)
 {
     /// <summary>A failover, and the start of a cluster, pass through several conditions in less time.</summary>
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(5);
@@ -14,9 +13,10 @@ internal sealed class ConditionLog(ILoggingAdapter log)
     private ClusterCondition? _logged;
     private long _since;
 
-    public void Check(ReplicaStatus status, long now)
+    public void Check(long now)
     {
-        var condition = ClusterCondition.SeenBy(status);
+        var status = gateway.View.Status;
+        var condition = ClusterCondition.SeenBy(status, gateway);
         if (condition != _current)
             (_current, _since) = (condition, now);
 
@@ -27,7 +27,7 @@ internal sealed class ConditionLog(ILoggingAdapter log)
         if (!condition.Serves)
             log.Warning("{0}", condition);
         else if (_logged is { Serves: false })
-            log.Info("{0} again", condition.Cause);
+            log.Info("{0}", condition.Cause);
         _logged = condition;
     }
 }

@@ -10,6 +10,9 @@ internal enum ServerState : byte
     /// <summary>It does not answer, so nothing is known of its data.</summary>
     Silent,
 
+    /// <summary>It refuses the connection or the login, so it may even be serving.</summary>
+    Refusing,
+
     /// <summary>It has not read its data directory yet, or its cluster is being created.</summary>
     Loading,
 
@@ -45,8 +48,8 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
     /// <summary>It reports that the servers' data differs, and that no majority agrees.</summary>
     public bool IsDisputed { get; init; }
 
-    /// <summary>It has <c>redis-cluster = shard</c>, and knows that its store is in no deployment.</summary>
-    public bool AwaitsDeployment { get; init; }
+    /// <summary>It knows that its store waits to be added to a deployment, or has been suspended in one.</summary>
+    public bool HasNoSlots { get; init; }
 
     public static ServerState StateOf(ReplicaStatus status) => status switch
     {
@@ -62,8 +65,11 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
     public static WriteRefusal RefusalOf(ReplicaStatus status) =>
         status.RefusesGrowth ? WriteRefusal.DisksFull : status.IsOutOfMemory ? WriteRefusal.MemoryFull : WriteRefusal.None;
 
+    public static bool HasNoSlotsAt(GatewayContext? gateway) =>
+        gateway is { UsersMonitor.HasCaughtUp: true } && (gateway.View.State.Shard?.IsSuspended ?? gateway.Settings.AwaitsDeployment);
+
     /// <summary>Returns all members as one server sees them: from its leader's report, or else from the messages of an election.</summary>
-    public static IReadOnlyList<ServerFacts> SeenBy(ReplicaStatus status)
+    public static IReadOnlyList<ServerFacts> SeenBy(ReplicaStatus status, bool hasNoSlots = false)
     {
         var own = StateOf(status);
         return status.Roster is not { } roster ? [new("", own)] :
@@ -74,6 +80,7 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
             {
                 Refusal = RefusalOf(status),
                 IsDisputed = status.IsChecksumDisputed,
+                HasNoSlots = hasNoSlots,
             }),
         ];
     }

@@ -14,7 +14,8 @@ internal sealed class StoreHealthCheck(KeyValueStore store) : IHealthCheck
                 HealthCheckResult.Unhealthy($"This server should be restarted: {reason}."),
             { Ready: false } status =>
                 HealthCheckResult.Unhealthy($"Not ready: {Readiness.Explain(status, Liveness.LongestStall(store.View, store.Gateway))}."),
-            var status when ClusterCondition.SeenBy(status) is { Serves: false } condition => HealthCheckResult.Degraded($"{condition}"),
+            var status when ClusterCondition.SeenBy(status, store.Gateway.Gateway) is { Serves: false } condition =>
+                HealthCheckResult.Degraded($"{condition}"),
             _ => HealthCheckResult.Healthy("Reads and writes are served."),
         });
 }

@@ -59,6 +59,10 @@ internal sealed record InitSurvey(IReadOnlyList<SurveyedServer> Servers, IReadOn
         var obstacle = exists ? StoreStage.Yielded : StoreStage.Claimed;
         if (!isForced && Servers.FirstOrDefault(server => server.Listing.Stage == obstacle) is { } held)
             return $"{held}: {held.Listing.OperatorReason ?? "this server is being refilled by an existing cluster"}";
+
+        // These servers have only the list of their members, with which they never bootstrap.
+        if (isForced && clusters.Count == 0 && Stores.FirstOrDefault(static one => one.Listing.OperatorReason is not null) is { } lost)
+            return $"{lost}: {lost.Listing.OperatorReason}";
         if (exists) return null;
         if (Servers.FirstOrDefault(static server => server.Listing.Stage is null) is { } old)
             return $"{old} runs a release without `init`. Upgrade it";

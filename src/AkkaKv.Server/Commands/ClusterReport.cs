@@ -93,7 +93,10 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         answers.AddRange(probes.Where(probe => servers.Contains(probe)
             || unreached.Exists(server => server.Member.Address == probe.Server && witness.PeerOf(server.Member.Id)?.IsReachable != true)));
         var judged = unreached.Select(
-            server => new UnreachedServer(server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)));
+            server => new UnreachedServer(server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex))
+            {
+                IsRefusing = probes.Any(probe => probe.Server == server.Member.Address && probe.IsRefusing),
+            });
         return new ClusterReport([.. servers], [.. judged])
         {
             Sick = [.. FindSick(servers, witness)],
@@ -109,19 +112,27 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     private ServerFacts FactsOf(ServerReport report)
     {
         var member = MemberOf(report);
-        return new($"{member?.Id ?? (object)report.Server}", report.State, IsVoter: member is { Role: RosterRole.Voter } || IsAlias(member))
+        var state = report.IsRefusing ? StateOfRefusing(member) : report.State;
+        return new($"{member?.Id ?? (object)report.Server}", state, IsVoter: member is { Role: RosterRole.Voter } || IsAlias(member))
         {
             Refusal = report.Refusal,
             IsDisputed = report.IsChecksumDisputed,
-            AwaitsDeployment = report.IsCurrent && report.Text("awaits_deployment") == "1",
+            HasNoSlots = report.IsCurrent && (report.Text("awaits_deployment") == "1" || report.Text("cluster_condition") == "no_slots"),
         };
 
         // An address that does not answer stands for a member only if one is missing from the report.
         bool IsAlias(ClusterMember? known) => known is null && (Members.IsEmpty || Count <= Members.Length);
     }
 
-    private static ServerFacts FactsOf(UnreachedServer server) =>
-        new($"{server.Member.Id}", server.IsServing ? ServerState.Serving : ServerState.Silent, server.Member.Role == RosterRole.Voter);
+    private ServerFacts FactsOf(UnreachedServer server) => new(
+        $"{server.Member.Id}",
+        server.IsServing ? ServerState.Serving : server.IsRefusing ? StateOfRefusing(server.Member) : ServerState.Silent,
+        IsVoter: server.Member.Role == RosterRole.Voter);
+
+    /// <summary>A server without data refuses the users that its store had. Its peers can tell that it is empty.</summary>
+    private ServerState StateOfRefusing(ClusterMember? member) => Servers
+        .Select(report => ServerFacts.Parse<ServerState>(report.Text($"member{member?.Id}_state")))
+        .FirstOrDefault(static state => state is ServerState.Empty or ServerState.Waiting) ?? ServerState.Refusing;
 
     private static bool IsOf(ServerReport report, ClusterMember member) =>
         report.Problem is null ? report.Id == member.Id : report.Server == member.Address;

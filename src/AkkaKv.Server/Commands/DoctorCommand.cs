@@ -98,7 +98,7 @@ internal static class DoctorCommand
                     "It is catching up, or cannot reach a majority. Check its log, and that the cluster and stream ports are open."),
                 _ when report.Text("aof_last_write_status") == "err" => new(
                     Severity.Problem, $"{report.Server}: the disk is full", "Delete keys, or add disk space."),
-                { Refusal: not WriteRefusal.None } => new(Severity.Good, $"{report.Server} serves reads and deletions"),
+                { Refusal: not WriteRefusal.None } => new(Severity.Good, $"{report.Server} serves reads"),
                 _ => new(Severity.Good, $"{report.Server} serves reads and writes"),
             };
             if (report.UnreadableSnapshot is { } unreadable)

@@ -16,13 +16,14 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>The server is ready, and has applied all that its store had committed when it started.</summary>
     public bool IsCurrent => IsReady && Text("caught_up") != "0";
 
-    /// <summary>Releases up to 0.3.0 report no state, and their empty servers look like loading ones.</summary>
-    public ServerState State => Problem is not null ? ServerState.Silent
-        : ServerFacts.Parse<ServerState>(Text("server_state"))
-            ?? (IsReady ? ServerState.Serving : Text("store") == "voter" ? ServerState.Waiting : ServerState.Loading);
+    /// <summary>The server is running, but has refused the connection, the login or INFO.</summary>
+    public bool IsRefusing { get; init; }
 
-    /// <summary>Releases up to 0.3.0 report none.</summary>
-    public WriteRefusal Refusal => ServerFacts.Parse<WriteRefusal>(Text("write_refusal")) ?? WriteRefusal.None;
+    public ServerState State => IsRefusing ? ServerState.Refusing
+        : Problem is not null ? ServerState.Silent
+        : ServerFacts.Parse<ServerState>(Text("server_state")) ?? StateOfOlderRelease;
+
+    public WriteRefusal Refusal => ServerFacts.Parse<WriteRefusal>(Text("write_refusal")) ?? RefusalOfOlderRelease;
 
     /// <summary>The server speaks the Redis Cluster protocol.</summary>
     public bool IsClusterMode => Text("cluster_enabled") == "1";
@@ -69,6 +70,25 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>Why the server will not serve until an operator acts; null if it needs no operator.</summary>
     public string? OperatorReason => Fields.GetValueOrDefault("not_ready_reason");
 
+    /// <summary>A server lists the roles of the members once it has read its data directory.</summary>
+    private ServerState StateOfOlderRelease => IsReady ? ServerState.Serving
+        : Text("store") == "voter" ? ServerState.Waiting
+        : Text("store") == "blank" && Text("cluster_id") == "" && Fields.ContainsKey($"member{Id}_role") ? ServerState.Empty
+        : ServerState.Loading;
+
+    private WriteRefusal RefusalOfOlderRelease
+    {
+        get
+        {
+            var voters = Members.Count(static member => member.Role == RosterRole.Voter);
+            var full = SickServers.Count(static sick => sick.Member.Role == RosterRole.Voter && sick.Is(PeerCondition.DiskFull));
+            if (full > 0 && voters - full < Quorum.Size(voters))
+                return WriteRefusal.DisksFull;
+            var isAtLimit = Number("maxmemory") is > 0 and var max && Number("used_memory") >= max;
+            return isAtLimit && Text("maxmemory_policy") == "noeviction" ? WriteRefusal.MemoryFull : WriteRefusal.None;
+        }
+    }
+
     public static Task<ServerReport[]> QueryAllAsync(ImmutableArray<ServerAddress> servers) => new ServerSurvey().QueryAsync(servers);
 
     public static Task<ServerReport> QueryAsync(ServerAddress server) =>
@@ -113,7 +133,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             var reply = connection.Execute("INFO", "everything");
             var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(started) / 2);
             if (reply.IsError)
-                return Failed(server, reply.Text);
+                return Failed(server, reply.Text) with { IsRefusing = true };
 
             var report = Read(server, reply.Text);
             var microseconds = report.Number("server_time_usec");
@@ -121,7 +141,8 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         }
         catch (ServerLostException lost)
         {
-            return Failed(server, lost.Reason ?? lost.Message);
+            var isRefusing = lost is { IsAbsent: false, Reason: not (null or ServerRotation.TimedOut) };
+            return Failed(server, lost.Reason ?? lost.Message) with { IsRefusing = isRefusing };
         }
     }
 

@@ -58,8 +58,9 @@ internal static class StatusCommand
         var summary = condition.Kind switch
         {
             ConditionKind.DifferentClusters => "The servers do not form one cluster.",
+            ConditionKind.Unreachable => $"{serving} servers are known to serve reads and writes.",
             ConditionKind.NoSlots => $"{serving} servers are ready, but the store has no slots.",
-            ConditionKind.DisksFull or ConditionKind.MemoryFull => $"{serving} servers serve reads and deletions, but add no data.",
+            ConditionKind.DisksFull or ConditionKind.MemoryFull => $"{serving} servers serve reads, but add no data.",
             _ => $"{serving} servers serve reads and writes.",
         };
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{summary}\n";

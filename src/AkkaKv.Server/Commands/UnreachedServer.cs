@@ -18,6 +18,9 @@ internal enum UnreachedState
 /// <param name="State">The leader's view of it.</param>
 internal sealed record UnreachedServer(ClusterMember Member, string Reason, UnreachedState State)
 {
+    /// <inheritdoc cref="ServerReport.IsRefusing"/>
+    public bool IsRefusing { get; init; }
+
     public bool IsServing => State == UnreachedState.Replicating;
 
     /// <summary>The state in a few words, for a table.</summary>

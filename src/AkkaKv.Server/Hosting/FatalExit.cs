@@ -17,12 +17,12 @@ namespace AkkaKv.Server.Hosting;
 /// </summary>
 internal static unsafe class FatalExit
 {
-    private const string DiscardAdvice = "Start this server with --discard-damaged, which moves its files aside. The other servers then "
-        + "refill it if they have a majority; otherwise `akkakv status` says what to do.";
+    private const string DiscardAdvice = "Start this server with --discard-damaged, which moves its files aside. It is refilled if all "
+        + "other voters run and a majority has data; otherwise `akkakv status` says what to do.";
 
     private const string SalvageAdvice = "This is the store's only server, so nothing would refill it after --discard-damaged. To keep "
-        + "the data that precedes the damage, run `akkakv recover --salvage --data DIR --config FILE`, and start it again. To return to a "
-        + "backup, start it with a new, empty data directory, and run `akkakv init` and `akkakv restore --users BACKUP`.";
+        + "what is intact, run `akkakv recover --salvage --data DIR --config FILE`, and start it again. If a backup is more recent, see "
+        + "\"Damaged data\" in docs/troubleshoot.md.";
 
     /// <summary>How long the message may take. A write blocks for as long as nobody reads standard error.</summary>
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);

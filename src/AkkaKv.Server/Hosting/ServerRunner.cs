@@ -112,7 +112,7 @@ internal sealed class ServerRunner
     private async Task<bool> RunStoreAsync(KeyValueStoreOptions options, ClusterJoin? joining, CancellationToken stop)
     {
         using var store = new KeyValueStore(options, FatalExit.Fail);
-        FatalExit.HasPeers = () => store.Servers.Members.Skip(1).Any();
+        FatalExit.HasPeers = () => store.Servers.Members.Count(static member => member.Role != RosterRole.Learner) > 1;
         FatalExit.View = _view = store.View;
         store.Heap.CollectGarbage = _compactor.CompactIfDue;
         store.Open();

@@ -56,7 +56,7 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
         {
             Refusal = ServerFacts.Parse<WriteRefusal>((string?)status["writeRefusal"]) ?? WriteRefusal.None,
             IsDisputed = (bool?)status["checksumDisputed"] == true,
-            AwaitsDeployment = (bool?)status["awaitsDeployment"] == true,
+            HasNoSlots = (bool?)status["hasNoSlots"] == true,
         };
     }
 

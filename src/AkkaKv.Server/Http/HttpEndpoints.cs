@@ -128,7 +128,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             return (StatusCodes.Status503ServiceUnavailable, Plain, $"not ready: {cause}\n");
         }
 
-        var condition = ClusterCondition.SeenBy(status);
+        var condition = ClusterCondition.SeenBy(status, store.Gateway.Gateway);
         return (StatusCodes.Status200OK, Plain, condition.Serves ? "ready\n" : $"ready\n{condition}\n");
     }
 

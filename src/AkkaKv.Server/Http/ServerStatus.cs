@@ -31,8 +31,7 @@ internal static class ServerStatus
             ["notReadyReason"] = status.OperatorReason,
             ["serverState"] = ServerFacts.NameOf(ServerFacts.StateOf(status)),
             ["writeRefusal"] = ServerFacts.NameOf(ServerFacts.RefusalOf(status)),
-            ["awaitsDeployment"] = store.Gateway.Gateway is { Settings.AwaitsDeployment: true, UsersMonitor.HasCaughtUp: true }
-                && statistics.State.Shard is null,
+            ["hasNoSlots"] = ServerFacts.HasNoSlotsAt(store.Gateway.Gateway),
             ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,
             ["epochSince"] = status.EpochSince / 1000,

@@ -8,12 +8,7 @@ namespace AkkaKv.Storage.Recovery;
 /// <summary>The result of recovery: the log's state and the point at which writing continues.</summary>
 /// <param name="HasNext">An unused preallocated segment exists.</param>
 internal sealed record RecoveredLog(
-    LogState Content, NotableEntries Notable, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasNext)
-{
-    /// <summary>Reads entries while nothing writes to the log; see <see cref="WriteAheadLog.Read"/>.</summary>
-    public IReadOnlyList<Entry> Read(IFileSystem files, LogIndex from, int bytesMax) =>
-        new LogReader(files, Content.Index, number => Segments.FirstOrDefault(segment => segment.Number == number)).Read(from, bytesMax);
-}
+    LogState Content, NotableEntries Notable, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasNext);
 
 /// <summary>
 /// Recovers the log at startup (rule R11). Everything it returns is durable. The last batches are rewritten and synced, because a crash
@@ -26,7 +21,6 @@ internal sealed class LogRecovery
     private readonly bool _isReadOnly;
     private readonly List<LogSegment> _segments = [];
     private LogReplay? _replay;
-    private bool _toleratesTruncation;
     private long _sequence;
     private uint _chain;
 
@@ -40,27 +34,6 @@ internal sealed class LogRecovery
     /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
     public static RecoveredLog Run(IFileSystem files, StoreId storage, bool isReadOnly = false) =>
         new LogRecovery(files, storage, isReadOnly).Run();
-
-    /// <summary>Reads a damaged log, from the segment that holds an entry up to the first damage. It changes nothing.</summary>
-    /// <returns>Null if no segment can hold the entry.</returns>
-    public static RecoveredLog? Salvage(IFileSystem files, StoreId storage, LogIndex first)
-    {
-        var found = new SegmentSearch(files, storage).FindReadable();
-        var start = found.FindLastIndex(segment => segment.Header.First <= first);
-        if (start < 0) return null;
-        var recovery = new LogRecovery(files, storage, isReadOnly: true) { _toleratesTruncation = true };
-        try
-        {
-            SegmentScanner? scanner = null;
-            foreach (var segment in found[start..]) scanner = recovery.ReadSegment(segment, scanner);
-        }
-        catch (DamagedDataException)
-        {
-            // The records before the damage have been replayed.
-        }
-
-        return recovery._replay is { } replay ? new(replay.Content, replay.Notable, recovery._segments, default, HasNext: false) : null;
-    }
 
     private RecoveredLog Run()
     {
@@ -129,8 +102,7 @@ internal sealed class LogRecovery
     {
         cursor.TryNext(out _);
         var header = found.Header;
-        if (header.SegmentBytes != scanner.Length && !_toleratesTruncation)
-            throw scanner.Damage(scanner.Length, "the file's length does not match its header");
+        if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file's length does not match its header");
 
         _replay ??= new LogReplay(header);
         if (header.StoreId != _storage || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))

@@ -61,31 +61,6 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId storage)
         return new FoundLog(inUse, [.. _found.Values.OrderBy(segment => segment.Number)], next);
     }
 
-    /// <summary>Returns the segments of a damaged log whose headers are valid and that none of them supersedes, oldest first.</summary>
-    public List<FoundSegment> FindReadable()
-    {
-        foreach (var name in files.List().Where(static name => name == FileNames.NextSegment || FileNames.IsSegment(name, out _)))
-        {
-            try
-            {
-                using var file = files.Open(name);
-                if (ReadHeader(name, new SegmentScanner(file, files.PathOf(name), storage)) is { } segment) Add(segment);
-            }
-            catch (DamagedDataException)
-            {
-                // The readable part of the log ends before this file, or begins after it.
-            }
-        }
-
-        return
-        [
-            .. from segment in _found.Values
-               where !_found.Values.Any(later => later.Number > segment.Number && later.Header.First <= segment.Header.First)
-               orderby segment.Number
-               select segment,
-        ];
-    }
-
     private void Add(FoundSegment segment)
     {
         if (!_found.TryAdd(segment.Number, segment))

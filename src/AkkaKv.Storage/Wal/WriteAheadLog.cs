@@ -263,7 +263,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private void MarkContinued(LogSegment segment)
     {
         var (offset, sequence, chain) = segment.Tail;
-        if (offset + LogFormat.BlockBytes > segment.Length) return;
+        if (offset + LogFormat.BlockBytes > segment.Length) return; // An earlier release has filled it.
         _builder.Begin(segment.Seed, offset);
         _builder.Write(segment.File, segment.Length, sequence, _durable, chain, out _);
         segment.File.Sync();
@@ -319,7 +319,8 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     private bool Fits(BatchPlan plan)
     {
-        var limit = Current.Length - (plan.HasEntries ? _reserveBytes : 0);
+        // The last block is for the marker that ends the segment.
+        var limit = Current.Length - (plan.HasEntries ? _reserveBytes : LogFormat.BlockBytes);
         return !plan.NeedsSegment && _offset + LogFormat.BatchBytes(plan.Bytes) <= limit;
     }
 

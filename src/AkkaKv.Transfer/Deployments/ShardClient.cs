@@ -17,8 +17,6 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
     private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly string[] RefusalCodes = ["LOADING", "WRONGPASS", "NOAUTH", "NOPERM"];
-
     private readonly ServerRotation _servers = new(named) { ReplyTimeout = ReplyTimeout };
 
     /// <summary>The server of the last report.</summary>
@@ -27,7 +25,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>All known servers, beginning with <see cref="Server"/>.</summary>
     public IReadOnlyList<ServerAddress> Servers => _servers.All;
 
-    /// <summary>A server that is running, but has refused the login or the question of the last <see cref="Read"/>; or null.</summary>
+    /// <summary>A server that accepts connections, but has sent no report in the last <see cref="Read"/>; or null.</summary>
     public ServerFailure? Refusal { get; private set; }
 
     /// <summary>Returns false for the report of another cluster, to which an announced address may lead from this machine.</summary>
@@ -43,7 +41,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         var report = ReadAny(out var failures);
         if (report is null && _servers.TryAwaitBusy(Servers))
             report = ReadAny(out failures);
-        Refusal = failures.Find(static failure => failure.Reason.Split(' ').Intersect(RefusalCodes).Any());
+        Refusal = failures.Find(static failure => !failure.IsAbsent);
         return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
     }
 
@@ -115,7 +113,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         try
         {
             var report = ShardReport.Parse(reply.ThrowIfError());
-            return IsExpected(report) ? report : throw new ServerLostException("another store answers there");
+            return IsExpected(report) ? report : throw new ServerLostException("another store answers there") { IsAbsent = true };
         }
         catch (IOException refusal)
         {

@@ -107,7 +107,6 @@ internal sealed class Operator(ProcessCluster cluster, ICollection<string> seen)
         var words = quoted.Groups[1].Value.Split(' ').Select(word => word switch
         {
             "DIR" => server.DataDirectory,
-            "DIR/damaged-TIME" => Directory.GetDirectories(server.DataDirectory, "damaged-*").Single(),
             "FILE" when subcommand == "recover" => cluster.ConfigFile,
             "FILE" or "BACKUP" => cluster.At("saved.backup"),
             _ => word,

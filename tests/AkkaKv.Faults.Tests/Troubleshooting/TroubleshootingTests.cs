@@ -31,8 +31,7 @@ public sealed class TroubleshootingTests : IDisposable
     [Fact]
     public void Every_condition_is_documented_and_has_a_walk()
     {
-        var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "troubleshoot.md"));
-        var section = page.Split("\n## ").Single(static part => part.StartsWith("The cluster's condition", StringComparison.Ordinal));
+        var section = SectionOf("The cluster's condition");
         var all = Enum.GetValues<ConditionKind>().Select(ServerFacts.NameOf).Order().ToList();
 
         Assert.Equal(all, Regex.Matches(section, @"\n\| `(\w+)`").Select(static row => row.Groups[1].Value).Order());
@@ -48,6 +47,9 @@ public sealed class TroubleshootingTests : IDisposable
         Assert.Equal(conditions, string.Join(' ', _seen.Except(["healthy"])));
         Assert.Equal("healthy", _seen[^1]);
     }
+
+    private static string SectionOf(string title) => File.ReadAllText(Path.Combine(Checkout.Root, "docs", "troubleshoot.md"))
+        .Split("\n## ").Single(part => part.StartsWith(title, StringComparison.Ordinal));
 
     /// <summary>Starts a server on damaged files, and returns its message.</summary>
     private static async Task<string> ExpectDamageAsync(ServerUnderTest server)
@@ -110,7 +112,7 @@ public sealed class TroubleshootingTests : IDisposable
 
         await person.ExpectAsync("majority_lost", cluster[1], isLocal: true);
         var advice = await person.ExpectAsync("majority_lost", survivor, isLocal: true);
-        Assert.Matches("stop all servers, run `akkakv recover.*` on server 3, and start that server.* with --join and empty", advice);
+        Assert.Matches("stop all servers, .* most recent, and start that server.* aside, and start them with --join", advice);
         KillAll(cluster);
         await person.FollowAsync(advice, "recover", survivor, "--yes");
         survivor.Start();
@@ -143,21 +145,20 @@ public sealed class TroubleshootingTests : IDisposable
         await Operator.RunAsync(["init", "--servers", server.Address], exitCode: 1);
         server.Kill();
         await person.FollowAsync(advice, "recover", server, "--yes");
-        Directory.Move(Directory.GetDirectories(server.DataDirectory, "damaged-*").Single(), person.Cluster.At("salvaged"));
-        Operator.MoveAside(server);
-        Directory.Move(person.Cluster.At("salvaged"), server.DataDirectory);
         server.Start();
         await person.ExpectIntactAsync(server);
 
-        await person.FollowAsync(await LoseNewestSegmentAsync(), "recover", server, "--yes");
+        server.Kill();
+        File.Delete(Path.Combine(server.DataDirectory, "identity"));
+        await person.FollowAsync(await ExpectDamageAsync(server), "recover", server, "--yes");
         server.Start();
         await person.ExpectIntactAsync(server);
 
         server.Kill();
         Operator.MoveAside(server);
         server.Start();
-        await person.FollowAsync(advice, "init", server, "--servers", server.Address);
-        await person.FollowAsync(advice, "restore", server, "--servers", server.Address);
+        await person.FollowAsync(SectionOf("Damaged data"), "init", server, "--servers", server.Address);
+        await person.FollowAsync(SectionOf("Damaged data"), "restore", server, "--servers", server.Address);
         await person.ExpectIntactAsync(server);
 
         Task<string> LoseNewestSegmentAsync()
@@ -311,7 +312,11 @@ public sealed class TroubleshootingTests : IDisposable
         var status = await Operator.RunAsync(["status", .. deployment], exitCode: 1);
         Assert.Contains("Start servers 2, 3", status);
         Assert.DoesNotContain("different clusters", status);
-        Assert.Contains("has its data", await Operator.RunAsync(["shard", "replace", "1", spare[1].Address, "--empty", .. deployment], 1));
+        string[] replace = ["shard", "replace", "1", spare[1].Address, "--empty", .. deployment];
+        Assert.Contains("has its data", await Operator.RunAsync(replace, exitCode: 1));
+        server.Freeze();
+        Assert.Contains("may have its data", await Operator.RunAsync(replace, exitCode: 1));
+        server.Thaw();
 
         await person.Cluster.StartAllAsync();
         await person.ExpectIntactAsync(server);

@@ -10,6 +10,7 @@ public sealed class ClusterConditionTests
     [InlineData("serving serving emptied", "degraded")]
     [InlineData("serving +silent", "degraded")]
     [InlineData("silent silent silent", "unreachable")]
+    [InlineData("emptied refusing refusing", "unreachable")]
     [InlineData("empty empty empty", "not_created")]
     [InlineData("empty empty silent", "not_created")]
     [InlineData("stopped", "stopped")]

@@ -17,7 +17,7 @@ internal static class BootstrapReasons
     };
 
     public static string Discarded(bool hasPeers) => "this server has discarded its damaged data, and does not bootstrap an empty store. "
-        + (hasPeers ? "The others refill it if they have a majority" : "No other server has a copy")
+        + (hasPeers ? "It waits for the other servers to refill it" : "No other server has a copy")
         + "; `akkakv status` says what to do";
 
     public static string CannotJoin(string problem, Claim? claim) => $"this server has no data, and cannot join its cluster: {problem}"

@@ -5,7 +5,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
 using AkkaKv.Storage;
-using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
@@ -22,7 +22,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     /// <summary>True to make a shard's data a store outside any deployment.</summary>
     public bool Detaches { get; init; }
 
-    /// <summary>True to accept damaged files; see <see cref="SalvagedStorage"/>.</summary>
+    /// <summary>True to accept damaged or discarded files; see <see cref="SurvivingData.Salvage"/>.</summary>
     public bool Salvages { get; init; }
 
     /// <param name="configured">Reads the configured servers, or returns null. It is called only if the data has no roster.</param>
@@ -30,6 +30,18 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     /// <param name="isConfirmed">True to act without asking.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public int Run(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
+    {
+        try
+        {
+            return Recover(configured, address, isConfirmed);
+        }
+        catch (DamagedDataException damaged) when (!Salvages)
+        {
+            throw new DamagedDataException($"{damaged.Message}. Pass --salvage to keep what is intact", damaged);
+        }
+    }
+
+    private int Recover(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
     {
         if (!Directory.Exists(directory))
             throw new StorageRefusedException($"{directory} is not a directory");
@@ -41,11 +53,9 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         }
 
         using var storage = Salvages ? null : OfflineStorage.Open(files);
-        using var directoryLock = Salvages ? OfflineStorage.Lock(files) : null;
-        var data = storage is null
-            ? SurvivingData.Salvage(new SalvagedStorage(files), directory, output)
-            : SurvivingData.Read(storage, directory, output);
-        var ordinal = StorageIdentity.Read(files).Server;
+        using var directoryLock = Salvages ? files.Lock(FileNames.Lock) : null;
+        var data = storage is null ? SurvivingData.Salvage(directory, output) : SurvivingData.Read(storage, directory, output);
+        var ordinal = data.Owner;
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();

@@ -13,7 +13,7 @@ internal static class RecoverCommandLine
         var data = new Option<string>("--data") { Description = "The stopped server's data directory.", HelpName = "DIR", Required = true };
         var yes = Flag("--yes", "Do not ask for confirmation.");
         var detach = Flag("--detach", "Make a shard's data a separate store, outside its deployment.");
-        var salvage = Flag("--salvage", "Accept damaged files, and keep the data that precedes the damage.");
+        var salvage = Flag("--salvage", "Accept damaged or discarded files, and keep what is intact.");
         var config = Config("The cluster's configuration, which lists the servers if they have never changed.");
         var id = new Option<int?>("--server") { Description = "The server's id, if there is no --config.", HelpName = "ID" };
         var address = new AddressOptions();

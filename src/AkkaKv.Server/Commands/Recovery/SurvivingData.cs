@@ -2,7 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
-using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.Salvage;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
@@ -18,17 +18,39 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
     /// </summary>
     private const int UncommittedMax = ReplicationSettings.EntriesInFlightDefault + EntryWindow.EntriesMax;
 
+    /// <summary>The ordinal of the server.</summary>
+    public ReplicaId Owner { get; private init; }
+
     /// <exception cref="StorageRefusedException">The storage has no data, or was written by a later release.</exception>
     /// <exception cref="DamagedDataException">The storage is damaged.</exception>
     public static SurvivingData Read(OfflineStorage storage, string directory, TextWriter output) =>
-        TryRead(storage.LoadSnapshot, position => storage.ReadAfter(position.Index), directory, output)
-        ?? throw new StorageRefusedException($"{directory} has never received any data. Recover from another server's directory");
+        TryRead(storage.LoadSnapshot, position => storage.ReadAfter(position.Index), directory, output) is { } data
+            ? data with { Owner = storage.Identity.Server }
+            : throw new StorageRefusedException(DiscardedIn(directory).Any()
+                ? $"{directory} has only the damaged data that its server has discarded. Pass --salvage to read that"
+                : $"{directory} has never received any data. Recover from another server's directory");
 
+    /// <summary>Reads what is intact in a directory or, if nothing is, in the files that its server has last discarded.</summary>
     /// <exception cref="StorageRefusedException">The storage was written by a later release.</exception>
     /// <exception cref="DamagedDataException">Nothing is intact.</exception>
-    public static SurvivingData Salvage(SalvagedStorage storage, string directory, TextWriter output) =>
-        TryRead(storage.LoadSnapshot, storage.ReadAfter, directory, output) ?? throw new DamagedDataException(
+    public static SurvivingData Salvage(string directory, TextWriter output)
+    {
+        foreach (var source in DiscardedIn(directory).Prepend(directory))
+        {
+            var storage = new SalvagedStorage(LocalFiles.In(source));
+            if (TryRead(storage.LoadSnapshot, storage.ReadAfter, source, output) is { } data && storage.OwnerIn(data.State) is { } owner)
+            {
+                output.WriteLine($"Read what is intact in {source}.");
+                return data with { Owner = owner };
+            }
+        }
+
+        throw new DamagedDataException(
             $"{directory} has no intact snapshot, and no log from the first entry on. Use another server's directory, or a backup");
+    }
+
+    private static IEnumerable<string> DiscardedIn(string directory) =>
+        Directory.GetDirectories(directory, "damaged-*").OrderDescending(StringComparer.Ordinal);
 
     private static SurvivingData? TryRead(
         Func<KeyValueState> load, Func<LogPosition, IEnumerable<Entry>> readAfter, string directory, TextWriter output)

@@ -86,8 +86,8 @@ internal sealed class StoreScaler(ScaleLayout layout, int store, ServerAddress l
                 null => $"Not all servers answer: {string.Join("; ", survey.Missing)}",
                 { Listing.Stage: StoreStage.Loading } server => $"{server} is loading its data",
                 { HasStore: true, HasCluster: false } server =>
-                    $"{server} has no data, but waits for a cluster that once listed it. If that cluster is gone for good, stop all such "
-                    + "servers, and start them with empty data directories",
+                    $"{server} has no data, but waits for a cluster that once listed it. If that was a shard that has been removed, "
+                    + "stop all such servers, and start them with empty data directories. Otherwise see `akkakv status`",
                 { HasStore: true } server =>
                     $"{server} has data, but is not known to be a member. If that lasts, start it with an empty data directory",
                 _ => null,

@@ -23,7 +23,7 @@ internal static class ReplacementRules
         if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
             return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";
         var lost = others.Where(shard => alsoLost.Contains(shard.Id)).Prepend(replaced);
-        if (store.Report.State is null && lost.Select(shard => FindSurvivor(shard, listing)).OfType<string>().FirstOrDefault() is { } alive)
+        if (lost.Select(shard => FindSurvivor(shard, listing)).OfType<string>().FirstOrDefault() is { } alive)
             return $"{alive} Start the shard's other servers, or see `akkakv recover`. To give that data up, stop the server first.";
         if (id != 0 && store.Report.State is not { HasDefinitions: true } && view.First.Current is not { IsSuspended: false })
             return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
@@ -39,7 +39,7 @@ internal static class ReplacementRules
         { Report.IsReady: true } => null,
         { Report: { MayHaveShardData: true } report } when report.Listing?.Cluster != successor.Cluster =>
             $"A server of shard {shard.Id} answers, and has its data or is still loading it.",
-        { Refusal: { } refusal } => $"A server of shard {shard.Id} is running, and may have its data: {refusal}.",
+        { Refusal: { } refusal } => $"A server of shard {shard.Id} accepts connections, and may have its data: {refusal}.",
         _ => null,
     };
 
