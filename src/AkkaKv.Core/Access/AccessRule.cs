@@ -30,7 +30,7 @@ internal enum AccessStep : byte
     /// <summary>It reads the users, and then decides again.</summary>
     Read,
 
-    /// <summary>Like <see cref="Read"/>, but it waits for one lease at most.</summary>
+    /// <summary>Like <see cref="Read"/>, with the length of a lease in place of the request timeout.</summary>
     ReadBriefly,
 
     /// <summary>It replies with the error of the failed read.</summary>
@@ -40,7 +40,7 @@ internal enum AccessStep : byte
 /// <summary>Rule R36: a login, and the permission for a command, need users that are as current as a linearizable read.</summary>
 internal static class AccessRule
 {
-    /// <param name="isDiagnostic">True if the command reaches neither the log, the data nor another client.</param>
+    /// <param name="isDiagnostic">True if the command reaches neither the log, the data nor another server.</param>
     public static AccessStep Decide(UsersState users, bool isDiagnostic) => users switch
     {
         UsersState.Current => AccessStep.Run,

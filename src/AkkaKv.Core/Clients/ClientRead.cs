@@ -42,6 +42,9 @@ internal sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, ICli
 /// <summary>Receives the result of a read. Exactly one method is called, once, and it must not throw.</summary>
 internal interface IClientReadSink
 {
+    /// <summary>True if a script waits for this read before it is submitted, so that SCRIPT KILL may refuse the read.</summary>
+    bool PrecedesScript => false;
+
     /// <summary>
     /// Called on the replica's thread when reading <paramref name="state"/> is linearizable. The method must quickly collect what it needs
     /// and leave the remaining work to another thread.

@@ -91,6 +91,6 @@ internal enum CommandFlags
     /// <summary>The command belongs to the ACL category @dangerous.</summary>
     Dangerous = 1 << 29,
 
-    /// <summary>The command changes users or their permissions, or which servers may use the links between shards.</summary>
+    /// <summary>The command changes users or their permissions, or takes the links away from a shard that it replaces.</summary>
     ChangesUsers = 1 << 30,
 }

@@ -287,7 +287,7 @@ internal sealed class Replica : IReplicaView
     public void Submit(ClientRequest request) => _clients.Admission.Submit(request, Refusal);
 
     /// <inheritdoc cref="RequestAdmission.Kill"/>
-    public void Kill(KillScripts kill) => _clients.Admission.Kill(kill);
+    public void Kill(KillScripts kill) => _clients.Kill(kill);
 
     /// <summary>Passes a membership change on to the leader, unless the leader would refuse it (M4).</summary>
     public void ChangeMembers(ChangeMembers request)

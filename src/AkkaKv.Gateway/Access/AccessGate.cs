@@ -9,13 +9,21 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Access;
 
 /// <summary>
-/// Applies the <see cref="AccessRule"/> to one client's commands. One check covers all input that has arrived before it. Used by the thread
-/// that owns the <see cref="CommandProcessor"/>.
+/// Applies the <see cref="AccessRule"/> to one client's commands. One check covers the input that has arrived before it, for a short
+/// time. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class AccessGate(GatewayContext gateway, ClientState client, ProcessorWaits waits, ReplicaCall call)
+internal sealed class AccessGate(
+    GatewayContext gateway, ClientState client, ILoopResources loop, RequestCursor requests, ProcessorWaits waits, ReplicaCall call)
 {
+    /// <summary>A command that has been blocked or paused for longer is checked again, as are those behind it.</summary>
+    private const long ValidityMilliseconds = 500;
+
     /// <summary>What has been found out since the last input arrived.</summary>
     private UsersState _known;
+    private long _knownAt;
+
+    /// <summary>True if the next input is the rest of a pipeline that is being refused, and need not wait for another read.</summary>
+    private bool _refusesMoreInput;
 
     /// <summary>True if the users are current, and the client's has been looked up in this time slice.</summary>
     private bool _isOpen;
@@ -29,7 +37,8 @@ internal sealed class AccessGate(GatewayContext gateway, ClientState client, Pro
     /// <summary>Notes that input has arrived. It may have been sent after any change of users.</summary>
     public void OnReceived()
     {
-        _known = UsersState.Unconfirmed;
+        if (!_refusesMoreInput)
+            _known = UsersState.Unconfirmed;
         OnTimeSlice();
     }
 
@@ -38,7 +47,7 @@ internal sealed class AccessGate(GatewayContext gateway, ClientState client, Pro
     {
         _isOpen = false;
         call.ForgetReadIndex();
-        if (_known == UsersState.Current && gateway.View.State.AreUsersChanging)
+        if (loop.Now - _knownAt > ValidityMilliseconds || (_known == UsersState.Current && gateway.View.State.AreUsersChanging))
             _known = UsersState.Unconfirmed;
     }
 
@@ -47,7 +56,7 @@ internal sealed class AccessGate(GatewayContext gateway, ClientState client, Pro
     {
         var isServed = status == ReplyStatus.Committed;
         gateway.UsersMonitor.OnRead(isServed);
-        _readStatus = status;
+        (_readStatus, _knownAt) = (status, loop.Now);
         _known = isServed ? UsersState.Current : _isReadBrief ? UsersState.Outdated : UsersState.Unavailable;
         if (isServed)
             call.KeepReadIndex();
@@ -59,7 +68,10 @@ internal sealed class AccessGate(GatewayContext gateway, ClientState client, Pro
     private ProcessorStep? Check(CommandSpec command, RequestArguments arguments)
     {
         Error = null;
-        var users = _known == UsersState.Unconfirmed ? StateFor(command, arguments) : _known;
+        _refusesMoreInput = _known == UsersState.Unavailable && (requests.Input.WasFilled || requests.Input.UnreadBytes > requests.Bytes);
+        var users = _known;
+        if (users == UsersState.Unconfirmed)
+            (users, _knownAt) = (StateFor(command, arguments), loop.Now);
         if (!client.TryRefreshUser(areUsersCurrent: users == UsersState.Current))
         {
             client.Close();

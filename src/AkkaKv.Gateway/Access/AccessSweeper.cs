@@ -14,7 +14,10 @@ internal sealed class AccessSweeper(GatewayContext gateway)
     public void Sweep(IEnumerable<ClientState> clients, long now)
     {
         var monitor = gateway.UsersMonitor;
-        var unconfirmed = _unconfirmed is { } earlier && !monitor.IsConfirmedAfter(earlier.Probe)
+
+        // As for requests, the time behind large commands does not count (rule R27).
+        var isBusy = gateway.View.Status is { HasLargeCommands: true, Ready: true };
+        var unconfirmed = _unconfirmed is { } earlier && !isBusy && !monitor.IsConfirmedAfter(earlier.Probe)
             ? earlier
             : (Probe: monitor.LastProbe, Since: now);
         var users = gateway.Users;
@@ -25,9 +28,9 @@ internal sealed class AccessSweeper(GatewayContext gateway)
             if (users != _users || client.Authentication.CanBeConfirmed)
                 client.Connection.Signal(ClientSignals.UsersChanged);
 
-            var isSubscriber = client.IsSubscriberOrMonitor && !client.IsSentinel;
+            var isSubscriber = (client.IsSubscriberOrMonitor || client.Tracker is not null) && !client.IsSentinel;
             if (isSubscriber && now >= Deadline.After(Math.Max(unconfirmed.Since, client.ConnectedAt), gateway.Settings.RequestTimeout))
-                client.Drop("it is a subscriber, and this server has been unable to check its permissions for request-timeout");
+                client.Drop("it receives messages, and this server has been unable to check its permissions for request-timeout");
             needsProbe |= isSubscriber || client.Authentication.IsProvisional;
         }
 

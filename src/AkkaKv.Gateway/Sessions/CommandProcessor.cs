@@ -61,7 +61,7 @@ internal sealed class CommandProcessor : IDisposable
         Meter = new ClientMeter(_context, Requests, _writes, Pushes);
         _current = new CurrentCommand(_context, Requests, _reads, _writes, Recorder, Meter);
         Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter);
-        _access = new AccessGate(gateway, client, Waits, Call);
+        _access = new AccessGate(gateway, client, loop, Requests, Waits, Call);
         Gates = new CommandGates(_context, _writes, Waits, _access, Pushes);
     }
 
@@ -170,7 +170,7 @@ internal sealed class CommandProcessor : IDisposable
                 return Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
             case Continuation.AfterTrackedWrites:
                 return Gates.AppendInvalidations(Call.InvalidationMark);
-            case Continuation.AfterUsersRead when !Call.IsAbandoned:
+            case Continuation.AfterUsersRead when Call is { IsAbandoned: false, Status: not ReplyStatus.Killed }:
                 _access.OnRead(Call.Status);
                 return ProcessorStep.Continue;
             case Continuation.AfterReplicaRead or Continuation.AfterUsersRead or Continuation.AfterSlotSync

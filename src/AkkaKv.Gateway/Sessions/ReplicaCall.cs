@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Memory;
 
@@ -52,6 +53,9 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
 
     /// <inheritdoc/>
     public bool IsWithdrawn => Volatile.Read(ref _abandoned)?.IsOverdue == true;
+
+    /// <inheritdoc/>
+    public bool PrecedesScript => _synchronization is not null && client is { LastCommand: ScriptOperation, IsInTransaction: false };
 
     private AbandonedRequest Abandoned => LazyInitializer.EnsureInitialized(ref _abandoned, () => new AbandonedRequest(gateway));
 

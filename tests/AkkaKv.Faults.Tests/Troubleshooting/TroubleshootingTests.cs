@@ -100,6 +100,10 @@ public sealed class TroubleshootingTests : IDisposable
         Assert.Contains($"{cluster[1].Address} (server 1) is unreachable", await person.ExpectAsync("degraded", survivor));
         cluster[2].Kill();
         Assert.Contains("Start servers 1, 2", await person.ExpectAsync("no_majority", survivor, isLocal: true));
+        using var killer = Operator.LogIn(survivor);
+        client.SendInline("EVAL \"return redis.call('FLUSHALL')\" 0");
+        await Wait.UntilAsync(() => killer.Do("SCRIPT", "KILL") == "OK", "the waiting script is killed");
+        Assert.Contains("Script killed", client.Read().Text);
         survivor.Kill();
         await person.ExpectUnreachableAsync();
 

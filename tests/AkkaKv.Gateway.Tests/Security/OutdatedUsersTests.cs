@@ -3,6 +3,7 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Tests.Security;
 
@@ -52,6 +53,50 @@ public sealed class OutdatedUsersTests : IDisposable
 
         CatchUp();
         _admin.Run("EXISTS k => 0");
+    }
+
+    [Fact]
+    public void Long_pipeline_is_refused_after_one_wait()
+    {
+        FallBehind();
+
+        _admin.Send("SET a 1\r\nSET b");
+        Assert.StartsWith("-LOADING ", _admin.Read().ToString(), StringComparison.Ordinal);
+        _admin.Send(" 2\r\n");
+        Assert.StartsWith("-LOADING ", _admin.Read().ToString(), StringComparison.Ordinal);
+
+        Assert.Equal(1, _fixture.Replica.ReadsReceived);
+        CatchUp();
+        _admin.Run("SET c 3 => OK");
+    }
+
+    [Fact]
+    public void Blocked_command_and_the_rest_of_its_pipeline_are_checked_again()
+    {
+        _admin.SendInline("BLPOP jobs 2", "FLUSHALL");
+        var connection = Assert.Single(_fixture.Context.Clients.All).Connection;
+        Assert.True(SpinWait.SpinUntil(() => connection.Status.Wait == WaitReason.Command, RawClient.Timeout));
+        var submitted = _fixture.Replica.Submissions.Count;
+        FallBehind();
+
+        _fixture.Advance(TimeSpan.FromSeconds(3));
+        connection.Signal(ClientSignals.Wake);
+
+        Assert.All([_admin.Read(), _admin.Read()], static reply => Assert.StartsWith("LOADING ", reply.Text, StringComparison.Ordinal));
+        Assert.Equal(submitted, _fixture.Replica.Submissions.Count);
+    }
+
+    [Fact]
+    public void Subscriber_stays_while_a_change_of_users_waits_behind_large_commands()
+    {
+        _fixture.Connect().Do("SUBSCRIBE", "news");
+        (_fixture.Replica.MustReadUsers, _fixture.Replica.HasLargeCommands) = (true, true);
+        _fixture.Replica.HoldReads();
+
+        for (var i = 0; i < 3; i++)
+            _fixture.Advance(_fixture.Context.Settings.RequestTimeout);
+
+        Assert.Equal(2, _fixture.Context.Clients.All.Count(static client => client.DropReason is null));
     }
 
     [Fact]
@@ -110,6 +155,7 @@ public sealed class OutdatedUsersTests : IDisposable
     [Theory]
     [InlineData("SUBSCRIBE news")]
     [InlineData("MONITOR")]
+    [InlineData("CLIENT TRACKING ON")]
     public void Subscriber_is_disconnected_after_the_request_timeout(string command)
     {
         var subscriber = _fixture.Connect();

@@ -29,6 +29,13 @@ internal sealed class ClientService(
 
     public void Read(ClientRead read, Instant now) => reads.Add(read, State, leases.IsValid(now), applier.ServiceClock.At(now));
 
+    /// <summary>Without a leader, a new script waits for a read of the users (R36), and is not a request yet.</summary>
+    public void Kill(KillScripts kill)
+    {
+        var unsubmitted = reads.KillScripts();
+        admission.Kill(kill with { Done = (killed, left) => kill.Done(unsubmitted + killed, left) });
+    }
+
     public void OnReadIndexed(Message.ReadIndexed indexed, Instant now) =>
         reads.OnReadIndexed(indexed.Id, indexed.Index, State, applier.ServiceClock.At(now));
 

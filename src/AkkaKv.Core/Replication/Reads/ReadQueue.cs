@@ -152,6 +152,15 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         }
     }
 
+    /// <summary>Refuses the reads for which scripts wait, and returns their number.</summary>
+    public int KillScripts()
+    {
+        var killed = _byDeadline.UnorderedItems.Select(static item => item.Element)
+            .Where(static read => !read.Done && read.Read.Sink.PrecedesScript).ToList();
+        killed.ForEach(read => Refuse(read, ReplyStatus.Killed));
+        return killed.Count;
+    }
+
     /// <summary>Refuses all reads.</summary>
     public void RefuseAll(ReplyStatus status)
     {
