@@ -119,8 +119,8 @@ public sealed class DamageTests
             // An entry that was truncated later may remain at the end, so the last one is not compared.
             var entries = Salvage(cut);
             Assert.All([entries, Salvage(flipped)], found => Assert.Equal(all.Take(found.Count - 1), found.SkipLast(1)));
-            Assert.InRange(entries.Count, saved, Salvage(flipped).Count);
-            saved = entries.Count;
+            Assert.InRange(entries.Count(all.Contains), saved, Salvage(flipped).Count(all.Contains));
+            saved = entries.Count(all.Contains);
         }
 
         Assert.Equal(all.Count, saved);

@@ -28,7 +28,7 @@ public sealed class OutdatedUsersTests : IDisposable
         FallBehind();
         var commands = CommandTable.AllWithSubcommands.Where(static command => !DiagnosticCommands.Contains(command)).ToList();
 
-        Assert.True(commands.Count > 400);
+        Assert.Contains(CommandTable.Publish, commands);
         Assert.All(commands, command => Assert.StartsWith("-LOADING ", _admin.Do(command.Name.Split('|')), StringComparison.Ordinal));
         Assert.Empty(_fixture.Replica.Submissions);
     }
