@@ -55,11 +55,18 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
         }
     }
 
+    /// <param name="onAccepted">Called when the server has accepted the connection, before any TLS handshake.</param>
     /// <exception cref="OperationCanceledException">The timeout has passed.</exception>
-    public static RespConnection Open(ServerAddress server, TimeSpan timeout)
+    public static RespConnection Open(ServerAddress server, TimeSpan timeout, Action? onAccepted = null)
     {
         using var limit = new CancellationTokenSource(timeout);
-        return OpenAsync(server, limit.Token).GetAwaiter().GetResult();
+        return OpenAsync(server.Host, server.Port, StartTls, limit.Token).GetAwaiter().GetResult();
+
+        Task<Stream>? StartTls(Stream plain)
+        {
+            onAccepted?.Invoke();
+            return server.Tls?.AuthenticateAsync(plain, server.Host, limit.Token);
+        }
     }
 
     /// <summary>Sets how long the synchronous methods wait for the server; zero for no limit.</summary>

@@ -213,10 +213,11 @@ internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisp
     private ServerFailure? Open()
     {
         TimeSpan Limit(TimeSpan usual) => Current.ConnectTimeout is { } chosen && (Current == Busy || chosen < usual) ? chosen : usual;
+        var isAbsent = true;
         try
         {
             Disconnect();
-            Connection = RespConnection.Open(Current, Limit(ShortConnectTimeout));
+            Connection = RespConnection.Open(Current, Limit(ShortConnectTimeout), onAccepted: () => isAbsent = false);
             Connection.SetTimeout(Limit(HelloTimeout));
             Session.Begin(Connection, Current.Credentials);
             Connection.SetTimeout(ReplyTimeout);
@@ -224,7 +225,6 @@ internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisp
         }
         catch (Exception failure) when (failure is IOException or SocketException or InvalidDataException or OperationCanceledException)
         {
-            var isAbsent = Connection is null && failure is SocketException or OperationCanceledException;
             Disconnect();
             var reason = failure switch
             {

@@ -1,9 +1,32 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace AkkaKv.RespClient.Tests;
 
 public sealed class ServerRotationTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly ReadOnlyMemory<byte>[] Command = Arg.Command("STAGE", "RENEW", 7);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Frozen_server_is_not_absent(bool isListening, bool usesTls)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        if (isListening)
+            socket.Listen();
+        var address = new ServerAddress("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port)
+        {
+            Tls = usesTls ? new Tls() : null,
+            ConnectTimeout = TimeSpan.FromSeconds(5),
+        };
+        using var servers = new ServerRotation([address]);
+
+        Assert.Equal(!isListening, Assert.Throws<ServerLostException>(servers.ConnectToAny).IsAbsent);
+    }
 
     [Theory]
     [InlineData("")]

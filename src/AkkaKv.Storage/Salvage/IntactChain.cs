@@ -20,6 +20,7 @@ internal sealed class IntactChain(LogPosition snapshot)
 
     public void OnTruncate(LogIndex from)
     {
+        if (from <= snapshot.Index) _isForeign = false;
         var kept = (int)Math.Clamp(from - snapshot.Index.Next, 0, _epochs.Count);
         _epochs.RemoveRange(kept, _epochs.Count - kept);
     }
@@ -34,7 +35,7 @@ internal sealed class IntactChain(LogPosition snapshot)
     public void OnAppend(LogPosition position)
     {
         OnTruncate(position.Index);
-        if (position.Index <= snapshot.Index) _isForeign = position.Index == snapshot.Index && position != snapshot;
+        _isForeign |= position.Index == snapshot.Index && position != snapshot;
         if (_isForeign || position.Index - snapshot.Index.Next != _epochs.Count || position.Epoch < snapshot.Epoch) return;
 
         // Two consecutive entries of one epoch belong together, whatever happened between their writes.

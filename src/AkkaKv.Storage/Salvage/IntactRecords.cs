@@ -19,7 +19,7 @@ internal sealed class IntactRecords(IFileSystem files, StoreId storage)
         foreach (var name in SegmentsIn(files))
         {
             using var file = files.Open(name);
-            var content = Read(new FileWindow(file), LogFormat.BatchHeaderBytes + LogFormat.RecordHeaderBytes, SegmentHeader.Bytes);
+            var content = Read(file, LogFormat.BatchHeaderBytes + LogFormat.RecordHeaderBytes, SegmentHeader.Bytes);
             if (SegmentHeader.TryRead(content.Span, out var header) && new IntactRecords(files, header.StoreId).NumberOf(name) > 0)
                 return header.StoreId;
         }
@@ -27,7 +27,7 @@ internal sealed class IntactRecords(IFileSystem files, StoreId storage)
         return null;
     }
 
-    /// <summary>Returns each record, which is valid until the next, and whether records are missing before it.</summary>
+    /// <summary>Returns each record, and whether records are missing before it.</summary>
     public IEnumerable<(LogRecord Record, bool FollowsGap)> Read()
     {
         var expected = 0L;
@@ -35,17 +35,17 @@ internal sealed class IntactRecords(IFileSystem files, StoreId storage)
         foreach (var (name, number) in segments.OrderBy(static segment => segment.Number))
         {
             using var file = files.Open(name);
-            var (window, seed) = (new FileWindow(file), LogFormat.Seed(storage, number));
-            for (var offset = 0L; offset < window.Length;)
+            var (length, seed) = (file.Length, LogFormat.Seed(storage, number));
+            for (var offset = 0L; offset < length;)
             {
-                if (HeaderAt(window, seed, offset) is not { Records: > 0 } batch)
+                if (HeaderAt(file, seed, offset) is not { Records: > 0 } batch)
                 {
                     offset += LogFormat.BlockBytes;
                     continue;
                 }
 
                 var start = offset + LogFormat.BatchHeaderBytes;
-                var cursor = new RecordCursor(Read(window, start, batch.PayloadLength), seed, start);
+                var cursor = new RecordCursor(Read(file, start, batch.PayloadLength), seed, start);
                 var count = 0;
                 while (cursor.TryNext(out var record)) yield return (record, count++ == 0 && batch.Sequence != expected);
                 expected = count == batch.Records ? batch.Sequence + 1 : 0;
@@ -57,17 +57,17 @@ internal sealed class IntactRecords(IFileSystem files, StoreId storage)
     private static IEnumerable<string> SegmentsIn(IFileSystem files) =>
         files.List().Where(static name => name == FileNames.NextSegment || FileNames.IsSegment(name, out _));
 
-    private static BatchHeader? HeaderAt(FileWindow window, uint seed, long offset) =>
-        BatchHeader.TryRead(LogFormat.Seed(seed, offset), Read(window, offset, LogFormat.BatchHeaderBytes).Span, out var header, out _)
+    private static BatchHeader? HeaderAt(IFile file, uint seed, long offset) =>
+        BatchHeader.TryRead(LogFormat.Seed(seed, offset), Read(file, offset, LogFormat.BatchHeaderBytes).Span, out var header, out _)
             ? header
             : null;
 
-    /// <summary>Returns nothing for a part of the disk that cannot be read.</summary>
-    private static ReadOnlyMemory<byte> Read(FileWindow window, long offset, int bytes)
+    /// <summary>Returns nothing for a part of the disk that cannot be read. Reading ahead would lose its neighbours too.</summary>
+    private static ReadOnlyMemory<byte> Read(IFile file, long offset, int bytes)
     {
         try
         {
-            return window.GetMemory(offset, bytes);
+            return new FileWindow(file, buffer: [], file.Length).GetMemory(offset, bytes);
         }
         catch (DamagedDataException)
         {
@@ -79,16 +79,16 @@ internal sealed class IntactRecords(IFileSystem files, StoreId storage)
     private long NumberOf(string name)
     {
         using var file = files.Open(name);
-        var window = new FileWindow(file);
-        for (var offset = 0L; offset < window.Length; offset += LogFormat.BlockBytes)
+        var length = file.Length;
+        for (var offset = 0L; offset < length; offset += LogFormat.BlockBytes)
         {
-            if (Read(window, offset, LogFormat.BatchHeaderBytes).Span is not { Length: LogFormat.BatchHeaderBytes } bytes) continue;
+            if (Read(file, offset, LogFormat.BatchHeaderBytes).Span is not { Length: LogFormat.BatchHeaderBytes } bytes) continue;
 
             // All batches but the first follow a durable one in their own segment.
             var number = offset == 0
                 ? BatchHeader.PeekSegment(bytes)
                 : BinaryPrimitives.ReadInt64LittleEndian(bytes[DurableSegmentOffset..]);
-            if (HeaderAt(window, LogFormat.Seed(storage, number), offset) is not null) return number;
+            if (HeaderAt(file, LogFormat.Seed(storage, number), offset) is not null) return number;
         }
 
         return 0;

@@ -28,9 +28,12 @@ internal sealed class SalvagedStorage
     }
 
     /// <summary>Returns the server that has written the files; null if neither its identity nor the salvaged state shows it.</summary>
-    public ReplicaId? OwnerIn(KeyValueState state) => _identity?.Server ?? Enumerable.Range(0, Limits.ReplicasMax)
-        .Select(static ordinal => new ReplicaId((byte)ordinal)).Where(id => _storage != StoreId.None && state.Stores[id] == _storage)
-        .Cast<ReplicaId?>().FirstOrDefault();
+    public ReplicaId? OwnerIn(KeyValueState state)
+    {
+        var candidates = Enumerable.Range(0, Limits.ReplicasMax).Select(static ordinal => new ReplicaId((byte)ordinal))
+            .Where(id => state.Stores[id] != StoreId.None && (_storage == StoreId.None || state.Stores[id] == _storage)).ToList();
+        return _identity?.Server ?? (candidates is [var only] ? only : null);
+    }
 
     /// <summary>Returns an empty state if no snapshot is readable. The log may still reach back to its first entry.</summary>
     public KeyValueState LoadSnapshot()
@@ -65,7 +68,7 @@ internal sealed class SalvagedStorage
         }
     }
 
-    /// <summary>Copies the entry, because the record's buffer is reused.</summary>
+    /// <summary>Copies the entry, so that the state cannot retain its whole batch.</summary>
     private static Entry? EntryIn(LogRecord record) => record.Kind == LogRecordKind.Append
         && EntryCodec.TryRead(record.Content.ToArray(), int.MaxValue, out var entry, out _) == OperationStatus.Done ? entry : null;
 

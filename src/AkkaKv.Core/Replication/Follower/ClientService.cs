@@ -32,7 +32,7 @@ internal sealed class ClientService(
     /// <summary>Without a leader, a new script waits for a read of the users (R36), and is not a request yet.</summary>
     public void Kill(KillScripts kill)
     {
-        var unsubmitted = reads.KillScripts();
+        var unsubmitted = leader.IsServing ? 0 : reads.KillScripts();
         admission.Kill(kill with { Done = (killed, left) => kill.Done(unsubmitted + killed, left) });
     }
 

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Salvage;
 using AkkaKv.Transfer;
 
@@ -30,23 +31,20 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
                 ? $"{directory} has only the damaged data that its server has discarded. Pass --salvage to read that"
                 : $"{directory} has never received any data. Recover from another server's directory");
 
-    /// <summary>Reads what is intact in a directory or, if nothing is, in the files that its server has last discarded.</summary>
+    /// <summary>Reads what is intact in a directory or, until its server is refilled, in the files that it has discarded.</summary>
     /// <exception cref="StorageRefusedException">The storage was written by a later release.</exception>
     /// <exception cref="DamagedDataException">Nothing is intact.</exception>
     public static SurvivingData Salvage(string directory, TextWriter output)
     {
-        foreach (var source in DiscardedIn(directory).Prepend(directory))
-        {
-            var storage = new SalvagedStorage(LocalFiles.In(source));
-            if (TryRead(storage.LoadSnapshot, storage.ReadAfter, source, output) is { } data && storage.OwnerIn(data.State) is { } owner)
-            {
-                output.WriteLine($"Read what is intact in {source}.");
-                return data with { Owner = owner };
-            }
-        }
-
-        throw new DamagedDataException(
-            $"{directory} has no intact snapshot, and no log from the first entry on. Use another server's directory, or a backup");
+        // Discarded files beside any later data may be arbitrarily old.
+        var source = File.Exists(Path.Combine(directory, FileNames.Emptied)) ? DiscardedIn(directory).FirstOrDefault(directory) : directory;
+        output.WriteLine($"Reading what is intact in {source}...");
+        var storage = new SalvagedStorage(LocalFiles.In(source));
+        var data = TryRead(storage.LoadSnapshot, storage.ReadAfter, source, output) ?? throw new DamagedDataException(
+            $"{source} has no intact snapshot, and no log from the first entry on. Use another server's directory, an earlier damaged-TIME "
+            + "folder, or a backup");
+        return storage.OwnerIn(data.State) is { } owner ? data with { Owner = owner } : throw new DamagedDataException(
+            $"{source} has an intact snapshot, but neither an identity nor a log that shows which server has written it");
     }
 
     private static IEnumerable<string> DiscardedIn(string directory) =>

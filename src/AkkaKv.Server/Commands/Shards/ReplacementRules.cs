@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -23,7 +24,7 @@ internal static class ReplacementRules
         if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
             return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";
         var lost = others.Where(shard => alsoLost.Contains(shard.Id)).Prepend(replaced);
-        if (lost.Select(shard => FindSurvivor(shard, listing)).OfType<string>().FirstOrDefault() is { } alive)
+        if (lost.Select(shard => FindSurvivor(shard, store.Report)).OfType<string>().FirstOrDefault() is { } alive)
             return $"{alive} Start the shard's other servers, or see `akkakv recover`. To give that data up, stop the server first.";
         if (id != 0 && store.Report.State is not { HasDefinitions: true } && view.First.Current is not { IsSuspended: false })
             return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
@@ -34,12 +35,13 @@ internal static class ReplacementRules
 
     /// <summary>A server that has restarted without its majority may know neither its shard nor the current users.</summary>
     /// <param name="successor">The new store, which may run at the addresses of the old one.</param>
-    private static string? FindSurvivor(ShardView shard, ShardListing successor) => shard switch
+    private static string? FindSurvivor(ShardView shard, ShardReport successor) => shard switch
     {
         { Report.IsReady: true } => null,
-        { Report: { MayHaveShardData: true } report } when report.Listing?.Cluster != successor.Cluster =>
+        { Report: { MayHaveShardData: true } report } when report.Listing?.Cluster != successor.Listing!.Cluster =>
             $"A server of shard {shard.Id} answers, and has its data or is still loading it.",
-        { Refusal: { } refusal } => $"A server of shard {shard.Id} accepts connections, and may have its data: {refusal}.",
+        { Refusal: { } refusal } when successor.State is null =>
+            $"A server of shard {shard.Id} accepts connections, and may have its data: {refusal}.",
         _ => null,
     };
 
