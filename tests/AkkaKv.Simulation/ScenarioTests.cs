@@ -150,7 +150,7 @@ public sealed class ScenarioTests
 
     /// <summary>
     /// With durable acknowledgements, a lease that survives a restart is harmless, because its holder's log survives too (see the mutants
-    /// in docs/protocol.md). This test therefore uses option R, where it is unsafe.
+    /// in docs/internals/hazards.md). This test therefore uses option R, where it is unsafe.
     /// </summary>
     [Fact]
     public void Lease_that_survives_a_restart_is_caught_when_received_entries_count() =>

@@ -7,11 +7,11 @@ namespace AkkaKv.Tidy.Tests;
 /// </summary>
 public sealed partial class ProtocolPageTests
 {
-    private const string Page = "docs/protocol.md";
+    private const string Folder = "docs/internals/";
 
     /// <summary>The ids that the page defines: those that start a heading or stand alone in bold.</summary>
     private static HashSet<string> Explained =>
-        [.. Repository.Files.Where(static file => file.Path == Page)
+        [.. Repository.Files.Where(static file => file.Path.StartsWith(Folder, StringComparison.Ordinal))
             .SelectMany(static file => Explanation().Matches(file.Text)).Select(static match => match.Groups["name"].Value)];
 
     [Fact]
@@ -19,7 +19,7 @@ public sealed partial class ProtocolPageTests
     {
         var explained = Explained;
         RuleAssert.NoViolations(
-            $"{Page} has no heading and no name in bold for these:",
+            $"{Folder} has no heading and no name in bold for these:",
             from file in Repository.WithExtension(".cs")
             where OurCode().IsMatch(file.Path)
             from line in file.Lines

@@ -2,7 +2,7 @@ namespace AkkaKv.Simulation.Model;
 
 /// <summary>
 /// Variants of the model that each differ from the protocol in one line. The search must find a violation in each of them. The numbers
-/// match the table of mutants in docs/protocol.md.
+/// match the table of mutants in docs/internals/hazards.md.
 /// </summary>
 internal enum ModelMutant
 {

@@ -8,7 +8,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>
-/// All mutants: each protocol rule broken on its own, numbered as in docs/protocol.md, and environments that violate the protocol's
+/// All mutants: each rule broken on its own, numbered as in docs/internals/hazards.md, and environments that violate the protocol's
 /// assumptions.
 /// </summary>
 internal static class MutantCatalog
