@@ -73,12 +73,6 @@ internal static class Limits
     /// </summary>
     public const int ElementWriteBytes = 1024;
 
-    /// <summary>The size of a Bloom or cuckoo filter with its sub-filters: a billion items at an error rate of one in a million.</summary>
-    public const long FilterBytesMax = 4L * 1024 * 1024 * 1024;
-
-    /// <summary>The size of a sketch's counters. An export recreates a sketch with RESTORE, so it must fit into one value.</summary>
-    public const int SketchBytesMax = UploadedValueBytesMax / 2;
-
     /// <summary>The number of expired hash fields that one entry removes, a few milliseconds of work.</summary>
     public const int FieldsPerSweep = 1024;
 

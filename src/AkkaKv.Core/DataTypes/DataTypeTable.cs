@@ -1,29 +1,15 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.DataTypes;
 
-/// <summary>All data types. A new type is registered with one line in <see cref="All"/>.</summary>
+/// <summary>The data types of all modules.</summary>
 internal static class DataTypeTable
 {
-    public static readonly ImmutableArray<DataType> All =
-    [
-        new Operations.Strings.StringType(),
-        new Operations.Lists.ListType(),
-        new Operations.Sets.SetType(),
-        new Operations.SortedSets.SortedSetType(),
-        new Operations.Hashes.HashType(),
-        new Operations.Streams.StreamType(),
-        new Operations.Json.JsonType(),
-        new Operations.Filters.BloomFilterType(),
-        new Operations.Filters.CuckooFilterType(),
-        new Operations.Sketches.CountMinSketchType(),
-        new Operations.Sketches.TopKType(),
-        new Operations.Sketches.TDigestType(),
-        new Operations.VectorSets.VectorSetType(),
-    ];
+    public static readonly ImmutableArray<DataType> All = [.. ModuleTable.All.SelectMany(static module => module.CreateTypes())];
 
     private static readonly DataType?[] ByCode = IndexByCode();
 

@@ -102,6 +102,12 @@ internal abstract class CommandSpec
     /// </summary>
     public virtual string? UndeclaredKeyOption(RequestArguments arguments) => null;
 
+    /// <summary>Returns the arguments that decide a request's permissions at a feature level.</summary>
+    public virtual RequestArguments ToAuthorize(Rules rules, RequestArguments arguments) => arguments;
+
+    /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
+    public virtual string? CheckInClusterMode(RequestArguments arguments) => null;
+
     /// <summary>Another command whose effect this request has, and for which the user therefore needs permission too.</summary>
     public virtual CommandSpec? ImpliedCommand(RequestArguments arguments) => null;
 

@@ -1,7 +1,6 @@
 using AkkaKv.Core.DataTypes;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Legacy;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -9,7 +8,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// A command on the data. One class declares, validates and executes it, and <see cref="OperationTable"/> discovers that class. Its result
+/// A command on the data. One class declares, validates and executes it, and a <see cref="Module"/> lists that class. Its result
 /// depends only on its arguments, the data, and the index and timestamp of its entry, so every replica computes the same.
 /// </summary>
 internal abstract class Operation : CommandSpec
@@ -21,7 +20,10 @@ internal abstract class Operation : CommandSpec
     private readonly DataType? _type;
 
     /// <summary>The behaviour of this command below level 3; null if it is the same at every level.</summary>
-    private readonly LegacyCommand? _legacy;
+    private LegacyCommand? _legacy;
+
+    /// <summary>The syntax of this command below level 6; null if it is the same at every level.</summary>
+    private ILegacySpelling? _legacySpelling;
 
     /// <param name="code">Identifies the command in logs and on the wire. It is never changed or reused.</param>
     private protected Operation(int code, string group, string line, string summary, CommandFlags flags, KeySpec keys)
@@ -29,7 +31,6 @@ internal abstract class Operation : CommandSpec
     {
         Code = checked((ushort)code);
         _type = DataTypeTable.FindGroup(group)?.Type;
-        _legacy = LegacyCommand.For(Name);
         _elementIndex = Math.Max(0, RequiredTokensOf(line).FindIndex(static token => token is "field" or "member"));
     }
 
@@ -97,7 +98,8 @@ internal abstract class Operation : CommandSpec
             var isKey = isListed || i == destination;
             var bytesMax = isKey ? keyBytesMax : valueBytesMax;
             if (arguments[i].Length > bytesMax) return Errors.TooLong(isKey ? "key" : "value", bytesMax);
-            if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.ReadOnlyError(rules);
+            if (isKey && arguments[i].SequenceEqual(ChangeLogKey.Name) && Is(CommandFlags.Write))
+                return ChangeLogKey.ReadOnlyError(rules);
         }
 
         return null;
@@ -201,8 +203,10 @@ internal abstract class Operation : CommandSpec
     private static long WorkOfRead(in Execution x) =>
         x.Budget.EndRead() || x.IsDeferred ? ReadSet.InlineWorkMax + 1 : x.Budget.Work - x.Reply.Length;
 
-    /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
-    internal bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
+    internal bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || IgnoresNoTouch);
+
+    /// <summary>True if a read counts as an access even under CLIENT NO-TOUCH.</summary>
+    private protected virtual bool IgnoresNoTouch => false;
 
     /// <summary>The most arguments of an ordinary command that writes a collection.</summary>
     private protected virtual int ArgumentsMax => Limits.CollectionArgumentsMax;
@@ -236,8 +240,22 @@ internal abstract class Operation : CommandSpec
 
     /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
     internal virtual string? CheckAt(Rules rules, RequestArguments arguments) =>
-        LegacySpelling.Check(this, rules, arguments)
+        CheckSpelling(rules, arguments)
         ?? (_legacy is not null && !rules.HasCorrectedCommands ? _legacy.Check(this, arguments) : Check(arguments));
+
+    /// <inheritdoc cref="ILegacySpelling.Check"/>
+    private protected string? CheckSpelling(Rules rules, RequestArguments arguments) =>
+        rules.AcceptsAllSpellings ? null : _legacySpelling?.Check(this, rules, arguments);
+
+    public sealed override RequestArguments ToAuthorize(Rules rules, RequestArguments arguments) =>
+        rules.AcceptsAllSpellings || _legacySpelling is null ? arguments : _legacySpelling.ToAuthorize(this, arguments);
+
+    /// <summary>Gives the command its behaviour at earlier feature levels. Its module calls this once, before any use.</summary>
+    internal void SetLegacy(LegacyCommand? command, ILegacySpelling spelling)
+    {
+        Invariant.Holds(_legacySpelling is null);
+        (_legacy, _legacySpelling) = (command, spelling);
+    }
 
     /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
     internal void RunAt(Rules rules, ref Execution x)

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Text;
+using AkkaKv.Core.Modules;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>All data commands. They are discovered once by reflection, so adding a command takes only its class.</summary>
+/// <summary>The commands of all modules.</summary>
 internal static class OperationTable
 {
     /// <summary>The exclusive upper bound of codes. The log encodes the database in the bits above it.</summary>
@@ -13,15 +14,14 @@ internal static class OperationTable
     private const int NameBytesMax = 64;
 
     /// <summary>All commands, including the internal ones, ordered by code.</summary>
-    public static ImmutableArray<Operation> All => Discovered.All;
+    public static ImmutableArray<Operation> All { get; } =
+        [.. ModuleTable.All.SelectMany(static module => module.CreateOperations()).OrderBy(static operation => operation.Code)];
 
-    /// <summary>
-    /// Extra commands with which upgrade tests start a server as the next release. Must be set before the table is first used.
-    /// </summary>
-    internal static ImmutableArray<Operation> Added { get; set; } = [];
+    private static Dictionary<string, Operation>.AlternateLookup<ReadOnlySpan<char>> ByName { get; } =
+        All.ToDictionary(static operation => operation.Name, StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>Returns the command with this <see cref="CommandSpec.Name"/>, which must exist.</summary>
-    public static Operation Named(string name) => Discovered.ByName[name];
+    public static Operation Named(string name) => ByName[name];
 
     /// <summary>Returns the instance of a command class.</summary>
     internal static T Get<T>()
@@ -32,9 +32,9 @@ internal static class OperationTable
     {
         Span<char> name = stackalloc char[NameBytesMax];
         if (!TryLower(arguments[0], name, out var length)) return null;
-        if (Discovered.ByName.TryGetValue(name[..length], out var operation) || arguments.Count == 1) return operation;
+        if (ByName.TryGetValue(name[..length], out var operation) || arguments.Count == 1) return operation;
         name[length++] = '|';
-        return TryLower(arguments[1], name[length..], out var more) && Discovered.ByName.TryGetValue(name[..(length + more)], out operation)
+        return TryLower(arguments[1], name[length..], out var more) && ByName.TryGetValue(name[..(length + more)], out operation)
             ? operation
             : null;
     }
@@ -43,21 +43,6 @@ internal static class OperationTable
     {
         length = 0;
         return token.Length < lower.Length && Ascii.ToLower(token, lower, out length) == System.Buffers.OperationStatus.Done;
-    }
-
-    private static class Discovered
-    {
-        public static readonly ImmutableArray<Operation> All =
-        [
-            .. typeof(Operation).Assembly.GetTypes()
-                .Where(static type => type.IsSubclassOf(typeof(Operation)) && !type.IsAbstract)
-                .Select(static type => (Operation)Activator.CreateInstance(type)!)
-                .Concat(Added)
-                .OrderBy(static operation => operation.Code),
-        ];
-
-        public static readonly Dictionary<string, Operation>.AlternateLookup<ReadOnlySpan<char>> ByName =
-            All.ToDictionary(static operation => operation.Name, StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
     }
 
     private static class Of<T>

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
@@ -25,7 +24,7 @@ internal ref struct RequestSlots(KeySpec keys, RequestArguments arguments)
             var key = _arguments[_next <= _last ? _next : _destination];
             if (_next <= _last) _next += keys.Step;
             else _destination = 0;
-            if (key.SequenceEqual(ChangeLog.Name)) continue;
+            if (key.SequenceEqual(ChangeLogKey.Name)) continue;
             Current = HashSlot.Of(key);
             return true;
         }

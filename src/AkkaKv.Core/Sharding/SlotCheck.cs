@@ -1,6 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Keys;
-using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
 
@@ -36,24 +34,6 @@ internal static class SlotCheck
 
     /// <summary>Returns true if the shard owns a slot, which may be frozen. The subscribers of its channels are then here.</summary>
     public static bool Owns(this ShardState shard, int slot) => shard.Directory.Slots[slot].Shard == shard.Id && !shard.IsSuspended;
-
-    /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
-    public static string? FindForbidden(CommandSpec command, RequestArguments arguments)
-    {
-        if (command is SwapDb) return "ERR SWAPDB is not allowed in cluster mode";
-        if (command is not SortOperation) return null;
-        var (options, slot) = (SortOptions.Read(arguments, mayStore: true), HashSlot.Of(arguments[1]));
-        if (options.By > 0 && !StaysInSlot(arguments[options.By], slot)) return SortError("BY");
-        foreach (var get in options.Gets)
-            if (!StaysInSlot(arguments[get], slot)) return SortError("GET");
-        return null;
-
-        static string SortError(string option) =>
-            $"ERR {option} option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.";
-    }
-
-    private static bool StaysInSlot(ReadOnlySpan<byte> pattern, int slot) =>
-        pattern.IndexOf((byte)'*') is var star && (star < 0 || (!HashSlot.TagOf(pattern[..star]).IsEmpty && HashSlot.Of(pattern) == slot));
 
     /// <summary>Returns the first slot of some keys that the shard does not serve; null if it serves all.</summary>
     public static int? FindUnserved(this ShardState shard, KeySpec keys, RequestArguments arguments)

@@ -1,6 +1,5 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -22,7 +21,7 @@ internal sealed class ItemLoader(Databases databases)
         if (ItemValidator.FindSizeProblem(header.Key.Length, valueBytes: 0) is { } tooLong) return Describe(header, tooLong);
 
         // Releases without a change stream could store a key of its name.
-        if (!x.Rules.LoadsAnyItem && header.Key.AsSpan().SequenceEqual(ChangeLog.Name))
+        if (!x.Rules.LoadsAnyItem && header.Key.AsSpan().SequenceEqual(ChangeLogKey.Name))
             return Describe(header, "is reserved for the change stream");
         var collection = header.Type as CollectionType;
         if (!(collection?.IsShape(header.Elements, header.Auxiliary) ?? header is { Elements: 0, Auxiliary: 0 })) return Malformed(header);

@@ -60,14 +60,14 @@ public sealed partial class KeyValueState
     /// <summary>The commands that this build supports. Only simulations use a different set.</summary>
     internal OperationSet Operations
     {
-        get;
+        get => field ??= OperationSet.Supported;
         set
         {
             field = value;
             (_reader, _queuedReader) = (new OperationReader(value), new OperationReader(value));
             _executor.Reader = new OperationReader(value);
         }
-    } = OperationSet.Supported;
+    }
 
     /// <summary>Records which commands of the applied log changed nothing.</summary>
     internal Outcomes Outcomes => _databases.Outcomes;

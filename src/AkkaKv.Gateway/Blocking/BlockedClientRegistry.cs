@@ -1,5 +1,5 @@
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
@@ -150,7 +150,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         if (Volatile.Read(ref _changeStreamReaders) == 0)
             return;
         lock (_lock)
-            Find(0, ChangeLog.Name).FirstOrDefault()?.WakeAll();
+            Find(0, ChangeLogKey.Name).FirstOrDefault()?.WakeAll();
     }
 
     public void OnReplaced()
@@ -168,7 +168,8 @@ internal sealed class BlockedClientRegistry : IChangeListener
         }
     }
 
-    private static bool ReadsChangeStream(BlockedClient client) => client.Keys is [var key] && key.AsSpan().SequenceEqual(ChangeLog.Name);
+    private static bool ReadsChangeStream(BlockedClient client) =>
+        client.Keys is [var key] && key.AsSpan().SequenceEqual(ChangeLogKey.Name);
 
     /// <summary>Returns the queues of a key, the newest first. Most keys have only one.</summary>
     private WaitQueue[] Find(int database, ReadOnlySpan<byte> key) =>

@@ -31,7 +31,7 @@ internal static class CommandRouter
             foreign ??= shard?.Redirects(next) == true ? next : null;
         }
 
-        return foreign is null ? SlotCheck.FindForbidden(command, arguments) : shard!.MovedError(foreign.Value);
+        return foreign is null ? command.CheckInClusterMode(arguments) : shard!.MovedError(foreign.Value);
     }
 
     /// <summary>Returns the arguments whose slots determine the shard of a command: its keys or its shard channels.</summary>

@@ -2,7 +2,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.RespClient;
 
@@ -113,7 +112,7 @@ internal sealed class ImportSink(
             Reject(key, $"(a {noun}) is beyond the last database, {Limits.DatabasesMax - 1}");
         else if (key.Name.Length > Limits.KeyBytesMax)
             Reject(key, $"(a {noun}) has a name of {key.Name.Length} bytes; the limit is {Limits.KeyBytesMax}");
-        else if (key.Name.Span.SequenceEqual(ChangeLog.Name))
+        else if (key.Name.Span.SequenceEqual(ChangeLogKey.Name))
             Reject(key, $"(a {noun}) has the name that is reserved for the change stream");
         else if (_rejected == 0)
             stage(key.Database, item);

@@ -42,7 +42,7 @@ internal sealed class CommandDistributor
         if (OperationTable.Find(arguments) is not { } operation || !operation.Accepts(command.Length))
             return [new RoutedCommand(ShardOf(command.ElementAtOrDefault(1).Span), command)];
         var isForeignScript = operation.Keys.IsIncomplete && !JsonTranslator.IsOwnScript(command);
-        if (isForeignScript || (operation.Name == "sort" && SlotCheck.FindForbidden(operation, arguments) is not null))
+        if (isForeignScript || (operation.Name == "sort" && operation.CheckInClusterMode(arguments) is not null))
             throw Refuse(command, "may access keys that it does not name");
 
         var shards = new HashSet<int>();

@@ -1,6 +1,5 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
@@ -90,7 +89,7 @@ public sealed class SpellingTests
         var request = new OwnedRequest("set", [.. "k v NX NX GET".Split(' ').Select(TestLog.Bytes)]);
         var set = OperationTable.Named("set");
 
-        Assert.Equal(KeyRights.Write, set.PermissionsIn(LegacySpelling.ToAuthorize(set, Rules.V5, request.Arguments)));
-        Assert.Equal(KeyRights.Both, set.PermissionsIn(LegacySpelling.ToAuthorize(set, Rules.V6, request.Arguments)));
+        Assert.Equal(KeyRights.Write, set.PermissionsIn(set.ToAuthorize(Rules.V5, request.Arguments)));
+        Assert.Equal(KeyRights.Both, set.PermissionsIn(set.ToAuthorize(Rules.V6, request.Arguments)));
     }
 }

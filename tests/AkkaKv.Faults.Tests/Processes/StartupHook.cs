@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Faults.Tests.Processes;
@@ -25,9 +26,15 @@ internal static class StartupHook
     public static void Initialize()
     {
         if (Environment.GetEnvironmentVariable(NextVersionVariable) is not null)
-            OperationTable.Added = [new FutureCommand(isWrong: Environment.GetEnvironmentVariable(WrongResultVariable) is not null)];
+            ModuleTable.Register([new FutureModule()]);
         if (Environment.GetEnvironmentVariable(SlowDiskVariable) is { } controlFile)
             new SlowDisk(controlFile).AttachToCurrentProcess();
+    }
+
+    private sealed class FutureModule : Module
+    {
+        public override Operation[] CreateOperations() =>
+            [new FutureCommand(isWrong: Environment.GetEnvironmentVariable(WrongResultVariable) is not null)];
     }
 
     private sealed class FutureCommand(bool isWrong) : Operation(

@@ -34,16 +34,17 @@ internal sealed class OperationReader
 {
     private const int RangesRetained = 1024;
 
-    private readonly OperationSet _supported;
     private ArgumentRange[] _ranges = new ArgumentRange[16];
 
     /// <summary>Creates a reader for all commands that this build supports.</summary>
     public OperationReader()
-        : this(OperationSet.Supported)
     {
     }
 
-    internal OperationReader(OperationSet supported) => _supported = supported;
+    internal OperationReader(OperationSet supported) => Supported = supported;
+
+    /// <summary>Is resolved on first use, because the public API can create an empty state in a process without a host.</summary>
+    private OperationSet Supported { get => field ??= OperationSet.Supported; }
 
     /// <summary>Decides by their size whether the ranges of a long command may be allocated. If not, the command is not read.</summary>
     public Func<long, bool>? MayAllocate { get; init; }
@@ -107,7 +108,7 @@ internal sealed class OperationReader
         if (!Varint.TryRead(ref rest, out var header)) return false;
         var database = header / (2 * OperationTable.CodesMax);
         if (database >= Limits.DatabasesMax) return false;
-        if (_supported.Find((header >> 1) % OperationTable.CodesMax) is not { } operation) return false;
+        if (Supported.Find((header >> 1) % OperationTable.CodesMax) is not { } operation) return false;
         var valueBytesMax = (ulong)Limits.ValueBytesMax;
         if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.UploadedValueBytesMax))
             return false;

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 using static AkkaKv.Core.Operations.LittleEndian;
@@ -21,7 +22,7 @@ internal readonly record struct BloomLayer(
     private const double Ln2Squared = 0.480453013918201;
     private const double Ln2 = 0.693147180559945;
 
-    public bool IsValid => Bytes is > 0 and <= Limits.FilterBytesMax && Bits > 0 && Bits <= 8 * Bytes && ErrorRate is > 0 and < 1
+    public bool IsValid => Bytes is > 0 and <= SparseLimits.FilterBytesMax && Bits > 0 && Bits <= 8 * Bytes && ErrorRate is > 0 and < 1
         && Hashes is > 0 and <= HashesMax && Capacity is > 0 and <= CapacityMax && Count >= 0 && Count <= Capacity
         && (Log2Bits == 0 || (Log2Bits is > 0 and < 63 && Bits == 1L << (int)Log2Bits));
 
@@ -30,7 +31,7 @@ internal readonly record struct BloomLayer(
     public static BloomLayer? For(double capacity, double errorRate)
     {
         var bitsPerItem = -PreciseMath.Log(errorRate) / Ln2Squared;
-        if (capacity * bitsPerItem > 8 * Limits.FilterBytesMax) return null;
+        if (capacity * bitsPerItem > 8 * SparseLimits.FilterBytesMax) return null;
         var bits = ((long)(capacity * bitsPerItem) + 63) / 64 * 64;
         return new(bits / 8, bits, Count: 0, errorRate, bitsPerItem, (long)Math.Ceiling(Ln2 * bitsPerItem), (long)capacity, Log2Bits: 0);
     }
@@ -77,7 +78,7 @@ internal sealed class BloomHeader(long options, long expansion, List<BloomLayer>
 
     public bool IsValid => (options & ~AllOptions) == 0 && (options & WideHashes) != 0 && expansion is >= 0 and <= uint.MaxValue
         && Filters is > 0 and <= FilterType.FiltersMax && layers.TrueForAll(static layer => layer.IsValid)
-        && Bytes <= Limits.FilterBytesMax;
+        && Bytes <= SparseLimits.FilterBytesMax;
 
     /// <summary>Returns the header of an empty filter; null if it would be too large.</summary>
     public static BloomHeader? Create(double errorRate, long capacity, long expansion, bool isScaling) =>
@@ -113,7 +114,7 @@ internal sealed class BloomHeader(long options, long expansion, List<BloomLayer>
     public bool TryGrow()
     {
         var next = BloomLayer.For((double)layers[^1].Capacity * expansion, layers[^1].ErrorRate * Tightening);
-        if (next is not { } layer || Filters == FilterType.FiltersMax || Bytes + layer.Bytes > Limits.FilterBytesMax) return false;
+        if (next is not { } layer || Filters == FilterType.FiltersMax || Bytes + layer.Bytes > SparseLimits.FilterBytesMax) return false;
         layers.Add(layer);
         return true;
     }

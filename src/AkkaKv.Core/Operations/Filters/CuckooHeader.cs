@@ -1,4 +1,5 @@
 using System.Numerics;
+using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
@@ -39,7 +40,7 @@ internal sealed record CuckooHeader(long Buckets, long BucketSize, long Iteratio
     public bool IsValid => Count >= 0 && Deletions >= 0 && Filters is > 0 and <= FilterType.FiltersMax && BitOperations.IsPow2(Buckets)
         && BucketSize is > 0 and <= byte.MaxValue && IterationsMax is > 0 and <= ushort.MaxValue
         && (Expansion == 0 ? Filters == 1 : BitOperations.IsPow2(Expansion) && Expansion <= FilterType.ExpansionMax)
-        && Log2BucketsOf(Filters - 1) <= long.Log2(Limits.FilterBytesMax) && Bytes <= Limits.FilterBytesMax;
+        && Log2BucketsOf(Filters - 1) <= long.Log2(SparseLimits.FilterBytesMax) && Bytes <= SparseLimits.FilterBytesMax;
 
     /// <summary>Returns the header of an empty filter. The number of buckets and the expansion are rounded up.</summary>
     public static CuckooHeader Create(

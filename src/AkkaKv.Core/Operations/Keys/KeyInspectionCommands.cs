@@ -11,6 +11,8 @@ internal sealed class Exists() : PresenceOperation(43, "EXISTS key [key ...]", "
 internal sealed class Touch() : PresenceOperation(44, "TOUCH key [key ...]", "Marks keys as accessed and counts those that exist.")
 {
     internal override bool CountsAsAccess => true;
+
+    private protected override bool IgnoresNoTouch => true;
 }
 
 internal abstract class PresenceOperation(int code, string syntax, string summary) : Operation(

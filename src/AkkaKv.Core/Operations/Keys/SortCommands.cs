@@ -38,6 +38,21 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         Read(arguments) is not { ReadsOtherKeys: true } options
         ? null : options is { Sorts: true, By: > 0 } ? "BY option of SORT" : "GET option of SORT";
 
+    public sealed override string? CheckInClusterMode(RequestArguments arguments)
+    {
+        var (options, slot) = (SortOptions.Read(arguments, mayStore: true), HashSlot.Of(arguments[1]));
+        if (options.By > 0 && !StaysInSlot(arguments[options.By])) return ErrorFor("BY");
+        foreach (var get in options.Gets)
+            if (!StaysInSlot(arguments[get])) return ErrorFor("GET");
+        return null;
+
+        bool StaysInSlot(ReadOnlySpan<byte> pattern) => pattern.IndexOf((byte)'*') is var star
+            && (star < 0 || (!HashSlot.TagOf(pattern[..star]).IsEmpty && HashSlot.Of(pattern) == slot));
+
+        static string ErrorFor(string option) =>
+            $"ERR {option} option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.";
+    }
+
     protected sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)

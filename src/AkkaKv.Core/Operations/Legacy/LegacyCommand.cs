@@ -8,27 +8,6 @@ namespace AkkaKv.Core.Operations.Legacy;
 /// </summary>
 internal abstract class LegacyCommand
 {
-    /// <summary>Returns the released behaviour of the command with this name, or null if it has not changed.</summary>
-    public static LegacyCommand? For(string name) => name switch
-    {
-        "getrange" or "substr" => new LegacyGetRange(),
-        "set" or "put" => new LegacySet(),
-        "delex" => new LegacyDelEx(),
-        "lcs" => new LegacyLcs(),
-        "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" => new LegacyFieldExpiry(),
-        "hgetex" => new LegacyHGetEx(),
-        "hsetex" => new LegacyHSetEx(),
-        "hgetdel" or "hpersist" or "httl" or "hpttl" or "hexpiretime" or "hpexpiretime" => new LegacyFieldList(),
-        "srandmember" or "hrandfield" or "zrandmember" => new LegacyRandomCount(),
-        "sintercard" => new LegacySInterCard(),
-        "zunion" or "zinter" or "zunionstore" or "zinterstore" => new LegacyAggregate(),
-        "xreadgroup" => new LegacyXReadGroup(),
-        "xautoclaim" => new LegacyXAutoClaim(),
-        "object" => new LegacyObject(),
-        "restore" => new LegacyRestore(),
-        _ => null,
-    };
-
     /// <summary>
     /// False if the corrected command accepts every request that this one accepts, so that validating again is unnecessary.
     /// </summary>

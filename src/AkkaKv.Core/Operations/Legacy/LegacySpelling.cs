@@ -9,30 +9,23 @@ namespace AkkaKv.Core.Operations.Legacy;
 /// Refuses, below level 6 and with the released errors, the spellings that level 6 adds: repeated options of SET, MSETEX and GETEX, and
 /// the forms of numbers and stream ids that Redis inherits from C. The commands' own parsers know only the newest syntax.
 /// </summary>
-internal static class LegacySpelling
+internal sealed class LegacySpelling : ILegacySpelling
 {
-    /// <summary>Returns the error for a request with such a spelling. If it returns null, the command's own check decides.</summary>
-    public static string? Check(Operation operation, Rules rules, RequestArguments arguments)
+    public string? Check(Operation operation, Rules rules, RequestArguments arguments) => operation switch
     {
-        if (rules.AcceptsAllSpellings) return null;
-        return operation switch
-        {
-            SetOperation when FirstRepeatOfSet(arguments) > 0 => Errors.Syntax,
-            MSetEx when RespNumber.TryParse(arguments[1], out var pairs) && pairs > 0 && pairs < arguments.Count / 2
-                && SetOptions.Read(arguments, 2 + (2 * (int)pairs), operation.Name, isSingleKey: false).FirstRepeat > 0 => Errors.Syntax,
-            GetEx when arguments.Count > (arguments.Count > 2 && arguments.Is(2, "PERSIST"u8) ? 3 : 4) =>
-                operation.CheckAsCorrected(arguments.Slice(0, 4)) ?? Errors.Syntax,
-            { Group: "sorted-set" or "geo" } => CheckNumbers(operation, rules, arguments, IsNewFloat),
-            { Group: "stream" } => CheckNumbers(operation, rules, arguments, IsNewId),
-            _ => null,
-        };
-    }
+        SetOperation when FirstRepeatOfSet(arguments) > 0 => Errors.Syntax,
+        MSetEx when RespNumber.TryParse(arguments[1], out var pairs) && pairs > 0 && pairs < arguments.Count / 2
+            && SetOptions.Read(arguments, 2 + (2 * (int)pairs), operation.Name, isSingleKey: false).FirstRepeat > 0 => Errors.Syntax,
+        GetEx when arguments.Count > (arguments.Count > 2 && arguments.Is(2, "PERSIST"u8) ? 3 : 4) =>
+            operation.CheckAsCorrected(arguments.Slice(0, 4)) ?? Errors.Syntax,
+        { Group: "sorted-set" or "geo" } => CheckNumbers(operation, rules, arguments, IsNewFloat),
+        { Group: "stream" } => CheckNumbers(operation, rules, arguments, IsNewId),
+        _ => null,
+    };
 
-    /// <summary>Returns the arguments that decide a request's permissions. The released parser of SET stops at a repeated option.</summary>
-    public static RequestArguments ToAuthorize(CommandSpec command, Rules rules, RequestArguments arguments) =>
-        !rules.AcceptsAllSpellings && command is SetOperation && FirstRepeatOfSet(arguments) is > 0 and var end
-            ? arguments.Slice(0, end)
-            : arguments;
+    /// <summary>The released parser of SET stops at a repeated option.</summary>
+    public RequestArguments ToAuthorize(Operation operation, RequestArguments arguments) =>
+        operation is SetOperation && FirstRepeatOfSet(arguments) is > 0 and var end ? arguments.Slice(0, end) : arguments;
 
     private static int FirstRepeatOfSet(RequestArguments arguments) => SetOptions.Read(arguments, 3, "set", isSingleKey: true).FirstRepeat;
 

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -152,7 +151,7 @@ internal sealed class ScriptCalls
             : ConnectionCommand.Find(arguments, Context.ClusterRules);
 
     private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
-        caller.Authorize(command, LegacySpelling.ToAuthorize(command, Context.Rules, arguments))?.ToError(caller.Name);
+        caller.Authorize(command, command.ToAuthorize(Context.Rules, arguments))?.ToError(caller.Name);
 
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {

@@ -37,7 +37,7 @@ internal sealed class ScriptSlots(ScriptContext context)
         if (command is Operation operation)
         {
             return shard.FindUnserved(operation, arguments) is not null ? NonLocalKey
-                : SlotCheck.FindForbidden(operation, arguments) ?? Confine(operation.Keys, arguments);
+                : operation.CheckInClusterMode(arguments) ?? Confine(operation.Keys, arguments);
         }
 
         if (!context.ClusterRules.EnforcesScriptClusterFlags || command.Name != "spublish") return null;

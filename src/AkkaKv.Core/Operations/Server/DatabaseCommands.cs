@@ -38,6 +38,8 @@ internal sealed class SwapDb() : Operation(
     65, "server", "SWAPDB index1 index2", "Swaps two databases.",
     CommandFlags.Write | CommandFlags.Dangerous | CommandFlags.Fast, KeySpec.WholeStore)
 {
+    public override string CheckInClusterMode(RequestArguments arguments) => "ERR SWAPDB is not allowed in cluster mode";
+
     protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[1], out _) ? "ERR invalid first DB index"
         : !RespNumber.TryParse(arguments[2], out _) ? "ERR invalid second DB index"

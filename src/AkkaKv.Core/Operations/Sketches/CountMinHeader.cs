@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
@@ -11,7 +12,7 @@ internal readonly record struct CountMinHeader(long Width, long Depth, long Coun
 {
     private const int EncodedBytes = 3 * sizeof(long);
 
-    public bool IsValid => Width > 0 && Depth > 0 && Width <= Limits.SketchBytesMax / sizeof(uint) / Depth;
+    public bool IsValid => Width > 0 && Depth > 0 && Width <= SparseLimits.SketchBytesMax / sizeof(uint) / Depth;
 
     /// <summary>The counters, row by row.</summary>
     public Region Counters => new(1, Width * Depth * sizeof(uint));

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
@@ -13,14 +14,14 @@ internal readonly record struct TopKHeader(long K, long Width = 8, long Depth = 
     public const int KMax = 1_000_000;
 
     /// <summary>The total length of the items in the list. With the counters and the heap, they must fit into a DUMP payload.</summary>
-    public const int ItemsBytesMax = Limits.SketchBytesMax / 2;
+    public const int ItemsBytesMax = SparseLimits.SketchBytesMax / 2;
 
     /// <summary>The number of the region whose elements are the items of the list, each under its position in the heap.</summary>
     public const int ItemsRegion = 3;
 
     private const int EncodedBytes = 4 * sizeof(long);
 
-    public bool IsValid => K is > 0 and <= KMax && Width > 0 && Depth > 0 && Width <= Limits.SketchBytesMax / sizeof(ulong) / Depth
+    public bool IsValid => K is > 0 and <= KMax && Width > 0 && Depth > 0 && Width <= SparseLimits.SketchBytesMax / sizeof(ulong) / Depth
         && Decay is > 0 and <= 1;
 
     /// <summary>The longest item. The limit does not depend on the other items, so that a sketch never stops counting.</summary>

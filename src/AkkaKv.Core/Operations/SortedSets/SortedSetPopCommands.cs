@@ -106,7 +106,7 @@ internal static class RankRangeRemoval
         // The members lie together in the order of scores, but anywhere among the names. A large range rebuilds both trees.
         var copiedBytes = range.Count == set.Count ? 0
             : range.IsLargePartOf(set.Count) ? UndoLog.BytesOf(target.Item!) - (ScoreIndex.Trees * bytes)
-            : Math.Min(HeapSize.OfTree(set.Elements.Bytes), range.Count * Limits.ElementWriteBytes);
+            : Math.Min(Tree.HeapBytesOf(set.Elements.Bytes), range.Count * Limits.ElementWriteBytes);
         var batchBytes = range.IsLargePartOf(set.Count) ? 0 : ScoreIndexEdit.BytesOf(range.Count, bytes);
         if (!x.Budget.TryFit(copiedBytes + batchBytes)) return false;
         x.Write(target, set.Without(range), 1, copiedBytes);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -10,7 +9,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// Exposes the log as a stream that clients read under the key <see cref="Name"/>. Each command that changed data is one stream entry. Its
+/// Exposes the log as a stream that clients read under <see cref="ChangeLogKey"/>. Each command that changed data is one stream entry. Its
 /// id is the log index and the command's number within that log entry, so ids are the same on every server (see <see cref="ChangeIds"/>).
 /// docs/changes.md describes the fields.
 /// </summary>
@@ -48,16 +47,10 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     private readonly StreamId _lastChange = LastChangeOf(state);
     private long _bytes;
 
-    public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
-
-    /// <summary>Returns the error for a write to the change log.</summary>
-    public static string ReadOnlyError(Rules rules) =>
-        rules.UsesLegacyErrors ? LegacyErrors.ChangeLogIsReadOnly : "ERR akkakv:changes is the stream of all changes, and is read-only";
-
     /// <summary>Returns true if the request reads the change log. It must then run on a thread that may read files.</summary>
     public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>
         command is IChangeLogCommand && command.Keys.FirstIn(arguments) is var key && key < arguments.Count
-            && arguments[key].SequenceEqual(Name);
+            && arguments[key].SequenceEqual(ChangeLogKey.Name);
 
     /// <summary>Returns an id that follows all changes applied so far.</summary>
     internal static byte[] EndOf(KeyValueState state) =>
@@ -278,7 +271,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     private readonly record struct ChangeRecord(StreamId Id, long Timestamp, ReadOnlyMemory<byte> Command);
 }
 
-/// <summary>A command that reads the change log when its first key is <see cref="ChangeLog.Name"/>.</summary>
+/// <summary>A command that reads the change log when its first key is <see cref="ChangeLogKey.Name"/>.</summary>
 internal interface IChangeLogCommand
 {
     /// <summary>Executes a validated request against the change log.</summary>

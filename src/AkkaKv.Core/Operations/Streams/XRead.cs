@@ -21,7 +21,7 @@ internal sealed class XRead() : Operation(
     public bool WakesAllClients => true;
 
     internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        LegacySpelling.Check(this, rules, arguments) is { } refusal ? refusal
+        CheckSpelling(rules, arguments) is { } refusal ? refusal
         : StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
         : !rules.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? LegacyErrors.TooManyArguments(Limits.CollectionArgumentsMax)
@@ -32,7 +32,7 @@ internal sealed class XRead() : Operation(
     public long CountAvailable(RequestArguments arguments, int key, Item? item, KeyValueState state)
     {
         var (keys, ids) = (Keys.FirstIn(arguments), FirstIdIn(arguments));
-        if (!arguments[keys + key].SequenceEqual(ChangeLog.Name)) return CountAfter(arguments[ids + key], item);
+        if (!arguments[keys + key].SequenceEqual(ChangeLogKey.Name)) return CountAfter(arguments[ids + key], item);
 
         // Beside another stream, the change log gives an error, which is due at once.
         return ids - keys == 1 && ChangeLog.IsUpToDate(arguments[ids], state) ? 0 : 1;
@@ -89,7 +89,7 @@ internal sealed class XRead() : Operation(
 
         reply.Table(1);
         reply.Row();
-        reply.Bulk(ChangeLog.Name);
+        reply.Bulk(ChangeLogKey.Name);
         log.WriteTo(reply);
         return null;
     }
@@ -100,7 +100,7 @@ internal sealed class XRead() : Operation(
         var unread = new List<(int Key, StreamValue Stream, long Count)>();
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
-            if (x[i].SequenceEqual(ChangeLog.Name))
+            if (x[i].SequenceEqual(ChangeLogKey.Name))
             {
                 x.Reply.Error(x.Rules.UsesLegacyErrors ? LegacyErrors.ChangeLogRead : ChangeLog.UnsupportedRead);
                 return;

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Search;
-using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.VectorSets;
@@ -66,8 +65,8 @@ internal sealed record SetHeader : ICollectionIndex, IVectorCollection
         var graph = HnswGraph.BytesOf(Format, count);
 
         // The estimate of a tree assumes elements that are shorter than a page.
-        var surplus = Math.Max(0, HeapSize.OfTree(elements.Bytes) - elements.Bytes - (count * PageOverheadBytes));
-        return this with { MemoryBytes = ObjectBytes + HeapSize.OfTree(AuxiliaryElements.Bytes) + graph - surplus };
+        var surplus = Math.Max(0, Tree.HeapBytesOf(elements.Bytes) - elements.Bytes - (count * PageOverheadBytes));
+        return this with { MemoryBytes = ObjectBytes + Tree.HeapBytesOf(AuxiliaryElements.Bytes) + graph - surplus };
     }
 
     private static SetHeader? Decode(ReadOnlySpan<byte> value)

@@ -88,7 +88,7 @@ internal sealed class IndexContent(IndexDefinition definition)
                     graphBytes += HnswGraph.BytesOf(format, VectorsIn(tree, format));
             }
 
-            return HeapSize.OfTree(bytes) + graphBytes + definition.ParsedBytes;
+            return Tree.HeapBytesOf(bytes) + graphBytes + definition.ParsedBytes;
         }
     }
 

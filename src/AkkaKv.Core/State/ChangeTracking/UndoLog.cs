@@ -1,5 +1,3 @@
-using AkkaKv.Core.State.Collections;
-
 namespace AkkaKv.Core.State;
 
 /// <summary>Says how much of a new item is the memory of an earlier one. The default is none of it.</summary>
@@ -141,9 +139,8 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
         if (_created.Capacity > 2 * RetainedCapacity) _created.TrimExcess();
     }
 
-    /// <summary>Returns the memory that an item occupies now. A filter or a sketch counts as more in the size of the data.</summary>
-    public static long BytesOf(Item item) =>
-        item.Memory.Bytes - (item is CollectionItem { Index: Reservation reservation } ? reservation.MemoryBytes : 0);
+    /// <summary>Returns the memory that an item occupies now. The size of the data also counts what it has reserved.</summary>
+    public static long BytesOf(Item item) => item.Memory.Bytes - ((item as CollectionItem)?.Index?.ReservedBytes ?? 0);
 
     /// <returns>The bytes that the new item shares with items that are kept for the rollback.</returns>
     private long Charge(Item? old, Item? item, in Lineage lineage)

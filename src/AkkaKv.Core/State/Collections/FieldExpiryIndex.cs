@@ -18,7 +18,7 @@ internal sealed class FieldExpiryIndex : ICollectionIndex
 
     public Tree AuxiliaryElements => Times.Members;
 
-    public long MemoryBytes => HeapSize.FieldTimes + (2 * HeapSize.OfTree(Times.Members.Bytes));
+    public long MemoryBytes => HeapSize.FieldTimes + (2 * Tree.HeapBytesOf(Times.Members.Bytes));
 
     public long Timestamp { get; }
 

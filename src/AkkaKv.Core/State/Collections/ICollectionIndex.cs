@@ -11,4 +11,7 @@ internal interface ICollectionIndex
 
     /// <summary>The heap bytes of the index. The estimate is the same on all replicas.</summary>
     long MemoryBytes { get; }
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that is counted in advance, and not allocated.</summary>
+    long ReservedBytes => 0;
 }

@@ -137,7 +137,7 @@ internal sealed record SortedOrder(Tree Members) : ICollectionIndex
 
     public long MemoryBytes => MemoryBytesOf(Members.Bytes);
 
-    public static long MemoryBytesOf(long elementBytes) => HeapSize.SortedOrder + HeapSize.OfTree(elementBytes);
+    public static long MemoryBytesOf(long elementBytes) => HeapSize.SortedOrder + Tree.HeapBytesOf(elementBytes);
 }
 
 /// <summary>A zero-based, half-open range of ranks in a sorted set.</summary>

@@ -1,3 +1,5 @@
+using AkkaKv.Core.State.Collections;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -49,15 +51,9 @@ internal static class HeapSize
     public static long OfCollection(int keyLength, long elementBytes, long indexBytes)
     {
         const int CollectionObject = 96;
-        return TableCell + CollectionObject + OfBytes(keyLength) + OfTree(elementBytes) + indexBytes;
+        return TableCell + CollectionObject + OfBytes(keyLength) + Tree.HeapBytesOf(elementBytes) + indexBytes;
     }
 
     /// <summary>Returns the size of a byte array.</summary>
     public static long OfBytes(int length) => (24L + length + 7) & ~7L;
-
-    /// <summary>
-    /// Returns the size of a tree with the given bytes of elements. A large tree has about one page per 700 bytes, and each page costs 70
-    /// bytes for its header and its entry in the parent node.
-    /// </summary>
-    public static long OfTree(long bytes) => 28 + bytes + (bytes <= Collections.Page.OnlyPageBytesMax ? 0 : bytes / 10);
 }

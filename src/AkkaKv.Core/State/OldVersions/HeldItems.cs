@@ -105,7 +105,7 @@ internal sealed class HeldItems
         if (old is not CollectionItem before || current is not CollectionItem after) return old.MemoryBytes;
 
         // The pages of an index, such as the order of a sorted set, are assumed to change in proportion to those of the elements.
-        var factor = Math.Min((double)old.MemoryBytes / HeapSize.OfTree(before.Elements.Bytes), IndexFactorMax);
+        var factor = Math.Min((double)old.MemoryBytes / Tree.HeapBytesOf(before.Elements.Bytes), IndexFactorMax);
         var changed = (long)(factor * TreeDiff.UnsharedBytes(before.Elements, after.Elements));
         return Math.Min(old.MemoryBytes, Math.Max(changed, old.MemoryBytes - current.MemoryBytes));
     }

@@ -34,6 +34,12 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         }
     }
 
+    /// <summary>
+    /// Returns the memory of a tree with the given bytes of elements. A large tree has about one page per 700 bytes, and each page costs 70
+    /// bytes for its header and its entry in the parent node.
+    /// </summary>
+    public static long HeapBytesOf(long bytes) => 28 + bytes + (bytes <= Page.OnlyPageBytesMax ? 0 : bytes / 10);
+
     /// <summary>Returns the tree with an element added or replaced.</summary>
     public Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, TreeWriter? writer)
     {

@@ -40,7 +40,7 @@ internal static class TreeDiff
     {
         const int PageHeaderBytes = 32, PathBytes = 1024, BytesPerNodeByte = 12;
         if (old.Root == current.Root) return 0;
-        if (current.IsEmpty) return HeapSize.OfTree(old.Bytes);
+        if (current.IsEmpty) return Tree.HeapBytesOf(old.Bytes);
         var (bytes, pages) = (0L, 0L);
         foreach (var gap in FindGaps(old, current))
         {

@@ -13,7 +13,7 @@ internal static class TreeSplicer
 
     /// <summary>
     /// Neighbours are merged if they fit into these sizes, which leave room before the next split. That keeps the overhead of pages close
-    /// to <see cref="HeapSize.OfTree"/>, whatever has been removed.
+    /// to <see cref="Tree.HeapBytesOf"/>, whatever has been removed.
     /// </summary>
     private const int MergedBytesMax = Page.BytesMax * 3 / 4, MergedChildrenMax = ChildrenMax * 3 / 4;
 

@@ -16,12 +16,14 @@ internal sealed class Reservation : ICollectionIndex
     /// <summary>The correction of the tree's estimate. It is negative for a full tree, whose pages are larger than usual.</summary>
     public long MemoryBytes { get; }
 
+    public long ReservedBytes => MemoryBytes;
+
     /// <summary>Returns the reservation of a value; null if it is so small that it can be stored as a record.</summary>
     /// <param name="fullBytes">The total length of its regions.</param>
     public static Reservation? Of(Tree elements, long fullBytes)
     {
         if (fullBytes <= Page.OnlyPageBytesMax) return null;
-        return new(BytesOf(Math.Max(fullBytes, elements.Bytes)) - HeapSize.OfTree(elements.Bytes));
+        return new(BytesOf(Math.Max(fullBytes, elements.Bytes)) - Tree.HeapBytesOf(elements.Bytes));
     }
 
     /// <summary>Returns the memory of regions of this total length.</summary>

@@ -37,7 +37,7 @@ internal sealed record StreamMetadata(StreamId Last, StreamId Deleted, long Adde
 
     public long AuxiliaryBytes => Groups.Bytes + CountersElementBytesMax;
 
-    public long MemoryBytes => HeapBytes + (Groups.IsEmpty ? 0 : HeapSize.OfTree(Groups.Bytes));
+    public long MemoryBytes => HeapBytes + (Groups.IsEmpty ? 0 : Tree.HeapBytesOf(Groups.Bytes));
 
     /// <summary>Rebuilds the metadata from the auxiliary elements in a snapshot. Returns false if they are invalid.</summary>
     public static bool TryRestore(Tree auxiliary, out ICollectionIndex? index)

@@ -111,7 +111,7 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
     public StreamValue Trim(long count) => this with { Elements = Elements.First.RemoveTo(Elements.At(count)) };
 
     /// <summary>Estimates the memory that writing this many elements of the groups at random places copies.</summary>
-    public long GroupPagesOf(long writes) => Math.Min(HeapSize.OfTree(Metadata.Groups.Bytes), writes * Limits.ElementWriteBytes);
+    public long GroupPagesOf(long writes) => Math.Min(Tree.HeapBytesOf(Metadata.Groups.Bytes), writes * Limits.ElementWriteBytes);
 
     public StreamValue WithGroups(Tree groups) => this with { Metadata = Metadata with { Groups = groups } };
 }

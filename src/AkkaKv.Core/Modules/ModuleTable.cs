@@ -1,0 +1,31 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Modules;
+
+/// <summary>
+/// The modules of this process, which its host registers at the start. They decide what a log means, so the list is fixed by its first use.
+/// </summary>
+internal static class ModuleTable
+{
+    private static ImmutableArray<Module> _registered = [];
+    private static volatile bool _isFixed;
+
+    /// <exception cref="InvariantException">None is registered. Valid data would then be mistaken for damaged data.</exception>
+    public static ImmutableArray<Module> All
+    {
+        get
+        {
+            if (_registered.IsEmpty) throw new InvariantException("The host has registered no modules.");
+            _isFixed = true;
+            return _registered;
+        }
+    }
+
+    /// <summary>Adds the modules that are not registered yet. A process may have several hosts.</summary>
+    public static void Register(ImmutableArray<Module> modules) => ImmutableInterlocked.Update(ref _registered, known =>
+    {
+        var added = modules.RemoveAll(known.Contains);
+        Invariant.Holds(added.IsEmpty || !_isFixed);
+        return known.AddRange(added);
+    });
+}

@@ -1,0 +1,24 @@
+using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Modules;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Operations.VectorSets;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>Search indexes and vector sets.</summary>
+internal sealed class SearchModule : Module
+{
+    public override DataType[] CreateTypes() => [new VectorSetType()];
+
+    public override Operation[] CreateOperations() =>
+    [
+        // Search indexes
+        new FtAggregate(), new FtAliasAdd(), new FtAliasDel(), new FtAliasUpdate(), new FtAlter(), new FtCreate(), new FtDropIndex(),
+        new FtInfo(), new FtList(), new FtPart(), new FtSearch(), new FtTagVals(), new IndexSettled(), new IndexState(),
+
+        // Vector sets
+        new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),
+        new VRange(), new VRem(), new VSetAttr(), new VSim(),
+    ];
+}

@@ -1,0 +1,15 @@
+using System.Collections.Immutable;
+using AkkaKv.Core.Modules;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Search;
+
+namespace AkkaKv.Core;
+
+/// <summary>The modules that every server has.</summary>
+internal static class StandardModules
+{
+    public static ImmutableArray<Module> All { get; } =
+        [new BaseModule(), new RedisTypesModule(), new JsonModule(), new ProbabilisticModule(), new SearchModule()];
+}
