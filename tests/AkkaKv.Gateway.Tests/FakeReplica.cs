@@ -6,6 +6,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Tests;

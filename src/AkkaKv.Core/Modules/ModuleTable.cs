@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Modules;
 
@@ -28,4 +29,8 @@ internal static class ModuleTable
         Invariant.Holds(added.IsEmpty || !_isFixed);
         return known.AddRange(added);
     });
+
+    /// <summary>Works without modules too, because the public API can create an empty state in a process without a host.</summary>
+    public static DerivedState CreateDerivedState(Databases databases, KeyHash hash) => (_registered.IsEmpty ? [] : All)
+        .Select(module => module.CreateDerivedState(databases, hash)).SingleOrDefault(static derived => derived is not null) ?? new();
 }

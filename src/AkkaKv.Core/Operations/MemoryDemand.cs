@@ -16,7 +16,7 @@ internal static class MemoryDemand
     /// </summary>
     private static readonly ImmutableSortedSet<string> Removals = ImmutableSortedSet.Create(
         StringComparer.OrdinalIgnoreCase,
-        "DEL", "UNLINK", "DELEX", "DELIFEQ", "GETDEL", "FLUSHALL", "FLUSHDB", "FT.DROPINDEX", "HDEL", "HGETDEL", "LPOP", "RPOP", "LMPOP",
+        "DEL", "UNLINK", "DELEX", "DELIFEQ", "GETDEL", "FLUSHALL", "FLUSHDB", "HDEL", "HGETDEL", "LPOP", "RPOP", "LMPOP",
         "BLPOP", "BRPOP", "BLMPOP", "LREM", "LTRIM", "SPOP", "SREM", "ZPOPMIN", "ZPOPMAX", "ZMPOP", "BZPOPMIN", "BZPOPMAX", "BZMPOP",
         "ZREM", "ZREMRANGEBYLEX", "ZREMRANGEBYRANK", "ZREMRANGEBYSCORE", "XACK", "XTRIM", "XGROUP|DESTROY", "XGROUP|DELCONSUMER");
 
@@ -32,13 +32,13 @@ internal static class MemoryDemand
     /// Returns true if a command may grow the data at all, as EXPIRE does. Locks are left out, because their size is bounded.
     /// </summary>
     public static bool MayGrow(in OperationFrame command) =>
-        Any(command, static (operation, arguments) => IsWriteButNoLock(operation, arguments) && !OnlyRemoves(operation));
+        Any(command, static (operation, arguments) => IsWriteButNoLock(operation, arguments) && !operation.OnlyRemoves);
 
-    /// <summary>Returns true if a command queries or changes a search index by name. Scripts are not looked into.</summary>
-    public static bool UsesSearchIndex(in OperationFrame command) =>
-        Any(command, static (operation, _) => operation.MayQueryIndex && !operation.Is(CommandFlags.Script));
+    /// <summary>Returns true if a command queries or changes derived state. Scripts are not looked into.</summary>
+    public static bool UsesDerivedState(in OperationFrame command) =>
+        Any(command, static (operation, _) => operation.MayUseDerivedState && !operation.Is(CommandFlags.Script));
 
-    public static bool OnlyRemoves(Operation operation) => Removals.Contains(operation.Name);
+    public static bool IsRemoval(string name) => Removals.Contains(name);
 
     private static bool IsWriteButNoLock(Operation operation, RequestArguments arguments) =>
         operation.Is(CommandFlags.Write) && !LockReserve.IsLockCommand(operation, arguments);

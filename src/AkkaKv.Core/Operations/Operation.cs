@@ -48,11 +48,14 @@ internal abstract class Operation : CommandSpec
     /// <summary>True if the command checks permissions while it runs, so that the log must name a restricted user with it.</summary>
     public virtual bool NeedsCaller => false;
 
-    /// <summary>True if the command, or one that it calls, may have to bring a search index up to date (rule R34).</summary>
-    internal virtual bool MayQueryIndex => Is(CommandFlags.Script);
+    /// <summary>True if the command, or one that it calls, may have to bring derived state up to date (rule R34).</summary>
+    internal virtual bool MayUseDerivedState => Is(CommandFlags.Script);
 
     /// <summary>True if the command changes a collection only at its ends, so that repeating it copies no further pages.</summary>
     internal virtual bool WritesAtEnds => false;
+
+    /// <summary>True for a write that cannot grow the data. That decides how it is applied, see <see cref="MemoryDemand"/>.</summary>
+    internal virtual bool OnlyRemoves => MemoryDemand.IsRemoval(Name);
 
     public bool IsInternal => Is(CommandFlags.Internal);
 
@@ -113,7 +116,7 @@ internal abstract class Operation : CommandSpec
     /// <summary>Returns true if a read may take 100 ms or more because of its arguments, however small the data is.</summary>
     public virtual bool IsExpensiveRead(RequestArguments arguments) => Is(CommandFlags.IteratesKeys);
 
-    /// <summary>True for a read of a search index or a search for vectors. A read-only transaction with one is pinned (rule R21).</summary>
+    /// <summary>True for a read of derived state or of a local cache. A read-only transaction with one is pinned (rule R21).</summary>
     public virtual bool IsQuery => false;
 
     /// <summary>
@@ -150,6 +153,9 @@ internal abstract class Operation : CommandSpec
     /// Returns the score that a request will probably access, for the <see cref="Prefetcher"/>. See <see cref="SortedSetValue.NumberOf"/>.
     /// </summary>
     internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
+
+    /// <summary>Opens the derived state that a valid request reads outside the log; null if it reads none.</summary>
+    internal virtual IDerivedView? OpenDerived(KeyValueState state, RequestArguments arguments) => null;
 
     /// <summary>Executes a single-key read. If the value changes meanwhile, the caller discards the reply and calls again.</summary>
     /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>; more than an inline read may do if it is over budget.</returns>
@@ -265,7 +271,7 @@ internal abstract class Operation : CommandSpec
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
         x.Budget.EndCommand();
-        if (x.IsInLog && x.Log.Databases.Indexes.Ledger is { HasCharges: true } ledger) x.Budget.ChargeElements(ledger.TakeCharges());
+        if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>

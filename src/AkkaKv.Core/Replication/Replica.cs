@@ -336,14 +336,14 @@ internal sealed class Replica : IReplicaView
         if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, DataBytes);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
         if (!IsExecutingLargeWork && _memory.UseAt(State, now) is var use)
-            State.Indexes.SetLimits(State, _settings.Heap, new MemoryLimit(use.Max, use.Policy), use.Heap);
+            State.Derived.SetLimits(State, _settings.Heap, new MemoryLimit(use.Max, use.Policy), use.Heap);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var compactsAt = !IsExecutingLargeWork && (State.Compact() | StepIndexes()) ? now + CompactionPause : Instant.Never;
+        var compactsAt = !IsExecutingLargeWork && (State.Compact() | StepDerivedState()) ? now + CompactionPause : Instant.Never;
         _applier.OnFlushed();
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
@@ -808,9 +808,9 @@ internal sealed class Replica : IReplicaView
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
-    private bool StepIndexes()
+    private bool StepDerivedState()
     {
-        var hasMore = _applier.StepIndexes();
+        var hasMore = _applier.StepDerivedState();
         if (IsExecutingLargeWork) _watch.OnLargeWorkStarted();
         return hasMore;
     }

@@ -3,6 +3,7 @@ using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.VectorSets;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
 
@@ -21,4 +22,6 @@ internal sealed class SearchModule : Module
         new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),
         new VRange(), new VRem(), new VSetAttr(), new VSim(),
     ];
+
+    public override DerivedState CreateDerivedState(Databases databases, KeyHash hash) => new IndexMaintainer(databases, hash);
 }

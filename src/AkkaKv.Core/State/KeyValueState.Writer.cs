@@ -171,16 +171,15 @@ public sealed partial class KeyValueState
 
     /// <summary>
     /// Returns true if a marked entry should be executed off the replication thread: it contains a large command, or it may have to wait
-    /// for an index (rule R34).
+    /// for derived state (rule R34).
     /// </summary>
     /// <param name="isUpload">True if the first large command is the commit of an upload.</param>
     internal bool IsLarge(Entry entry, out bool isUpload)
     {
         isUpload = false;
         if (entry.Kind != EntryKind.Requests) return false;
-        var waitsForIndex = Indexes.HoldsWrites || Indexes.IsCrowded
-            || ((Indexes.HasLongBuild || Indexes.IsBulk(entry)) && MaySearch(entry));
-        if (entry.Index > _lastLarge) return waitsForIndex;
+        var isDelayed = Derived.DelaysEntries || (Derived.DelaysQueriesIn(entry) && MayQuery(entry));
+        if (entry.Index > _lastLarge) return isDelayed;
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             var commands = request.Commands;
@@ -189,7 +188,7 @@ public sealed partial class KeyValueState
             return true;
         }
 
-        return waitsForIndex;
+        return isDelayed;
     }
 
     /// <summary>
@@ -203,18 +202,18 @@ public sealed partial class KeyValueState
         Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
         BeginWrite();
-        Indexes.BeginEntry(entry, isOffThread);
+        Derived.BeginEntry(entry, isOffThread);
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
-        Indexes.RecordDebt(entry);
+        Derived.EndCommands(entry);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
         var commandBytes = MemoryLimits is { } limits ? new MemoryUse(this, limits).CommandBytes : long.MaxValue;
         _databases.TrimScripts(commandBytes);
         Staging.Area?.Databases.TrimScripts(commandBytes);
-        Indexes.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
+        Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
         CompactSlabs();
         if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }
@@ -450,7 +449,7 @@ public sealed partial class KeyValueState
     internal static ReadOnlyMemory<byte> RequestsOf(Entry entry) =>
         entry.Kind == EntryKind.UnboundedRequests ? LegacyRequestFormat.Translate(entry.Payload.Span) : entry.Payload;
 
-    /// <summary>Marks what a command may write. <see cref="Replication.NotableEntries"/> must find all that is more than keys.</summary>
+    /// <summary>Marks what a command may write. Replication's <c>NotableEntries</c> must find all that is more than keys.</summary>
     private void Mark(in OperationFrame command, LogIndex index)
     {
         if (command.Operation is LargeCommand or UploadCommit) _lastLarge = index;
@@ -460,16 +459,16 @@ public sealed partial class KeyValueState
         if ((scope & WriteScope.Users) != 0) Volatile.Write(ref _usersPending, index.Value);
     }
 
-    /// <summary>Returns true if an entry has a search command or a script, which may call one.</summary>
-    private bool MaySearch(Entry entry)
+    /// <summary>Returns true if an entry has a query of derived state, or a script, which may call one.</summary>
+    private bool MayQuery(Entry entry)
     {
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             for (var commands = request.Commands; _reader.TryRead(ref commands, out var command);)
             {
-                if (command.Operation.MayQueryIndex) return true;
+                if (command.Operation.MayUseDerivedState) return true;
                 foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments, _queuedReader))
-                    if (inner.Operation.MayQueryIndex) return true;
+                    if (inner.Operation.MayUseDerivedState) return true;
             }
         }
 

@@ -1,7 +1,7 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.State;
@@ -93,7 +93,7 @@ public sealed partial class KeyValueState : IWholeState
 
     internal KeyReads Reads { get; }
 
-    internal IndexMaintainer Indexes => _databases.Indexes;
+    internal DerivedState Derived => _databases.Derived;
 
     internal ScriptEnginePool ReadingEngines { get; } = new();
 
@@ -184,15 +184,15 @@ public sealed partial class KeyValueState : IWholeState
 
     /// <summary>
     /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
-    /// one that has loaded a snapshot, once they have built their search indexes. Only <see cref="SurplusSlabBytes"/> can differ.
+    /// one that has loaded a snapshot, once they have built their derived state. Only <see cref="SurplusSlabBytes"/> can differ.
     /// </summary>
-    public long MemoryBytes => StoredBytes + Indexes.MemoryBytes + SurplusSlabBytes;
+    public long MemoryBytes => StoredBytes + Derived.MemoryBytes + SurplusSlabBytes;
 
     /// <summary>The unused ends of slabs, beyond what one database has with values of all sizes. They differ between servers.</summary>
     internal long SurplusSlabBytes =>
         Math.Max(0, _databases.UnusedSlabBytes + (Staging.Area?.Databases.UnusedSlabBytes ?? 0) - HeapSize.UncountedSlabBytes);
 
-    /// <summary><see cref="MemoryBytes"/> without search indexes and unused slabs. It is the same on all replicas.</summary>
+    /// <summary><see cref="MemoryBytes"/> without derived state and unused slabs. It is the same on all replicas.</summary>
     internal long StoredBytes => _databases.Memory.At(Rules) + SessionBytes + StagedBytes + UserBytes;
 
     /// <summary>The part of <see cref="MemoryBytes"/> that uploads and recorded results occupy.</summary>
@@ -215,8 +215,8 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
 
-    /// <summary>The part of <see cref="MemoryBytes"/> that keys, indexes, scripts and functions occupy.</summary>
-    internal long DataBytes => _databases.Memory.At(Rules) + Indexes.MemoryBytes;
+    /// <summary>The part of <see cref="MemoryBytes"/> that keys, derived state, scripts and functions occupy.</summary>
+    internal long DataBytes => _databases.Memory.At(Rules) + Derived.MemoryBytes;
 
     /// <summary>The memory of the collections that are no records, including staged ones.</summary>
     internal long LargeCollectionBytes => _databases.LargeCollectionBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sentinel;

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Sessions;

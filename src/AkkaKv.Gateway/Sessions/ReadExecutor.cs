@@ -139,7 +139,7 @@ internal sealed class ReadExecutor : IDisposable
         new(_gateway.Settings.OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
         {
             Reads = _gateway.View.State.Reads,
-            Graphs = _gateway.Graphs,
+            Cache = _gateway.Graphs,
             Database = _context.Client.Database,
         };
 
@@ -299,7 +299,7 @@ internal sealed class ReadExecutor : IDisposable
             return ReadChangeLog();
         if (Sharded is { Parts: { IsComplete: true } parts })
         {
-            Escalate(ReadSet.Of(parts));
+            Escalate(parts.ToReadSet());
             return Outcome;
         }
 

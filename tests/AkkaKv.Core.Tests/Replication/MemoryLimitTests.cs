@@ -1,3 +1,5 @@
+using AkkaKv.Core.Search;
+
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests rule R23 without eviction.</summary>

@@ -1,3 +1,5 @@
+using AkkaKv.Core.Search;
+
 namespace AkkaKv.Core.Tests.Search;
 
 public sealed class DocumentFilterTests

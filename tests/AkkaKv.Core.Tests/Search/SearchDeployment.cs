@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.Sharding;
 using AkkaKv.Core.Tests.State;
@@ -76,7 +77,7 @@ internal sealed class SearchDeployment : IDisposable
     }
 
     public static string Merge(PartCollector parts, string line, bool isResp3 = false) =>
-        IndexReads.Run(Parse(line).Arguments, ReadSet.Of(parts), isResp3).ToString();
+        IndexReads.Run(Parse(line).Arguments, parts.ToReadSet(), isResp3).ToString();
 
     public void Dispose() => Shards.Dispose();
 

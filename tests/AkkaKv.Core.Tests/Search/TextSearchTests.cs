@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core.Search;
 
 namespace AkkaKv.Core.Tests.Search;
 

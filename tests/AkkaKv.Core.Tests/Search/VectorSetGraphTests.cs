@@ -56,7 +56,7 @@ public sealed class VectorSetGraphTests
     [Fact]
     public void Set_is_listed_while_it_is_large_although_it_is_written_in_place()
     {
-        var keys = _store.Log.State.TableOf(0)!.VectorKeys;
+        var keys = _store.Log.State.TableOf(0)!.CacheableKeys;
         Add(from: 0, GraphRules.ScannedElementsMax, "BIN");
         for (var i = 0; i < 20; i++)
         {

@@ -108,7 +108,7 @@ public sealed class MemoryGateTests
             if (isRefused || operation.Is(CommandFlags.Script))
             {
                 Assert.True(isFull || !isRefused, reply);
-                Assert.False(isRefused && MemoryDemand.OnlyRemoves(operation), reply);
+                Assert.False(isRefused && operation.OnlyRemoves, reply);
                 if (isRefused && !operation.Is(CommandFlags.Script)) Assert.Equal(before, KeyBytes(limited));
                 free = limited.Copy();
                 grown += reply.Contains(Hard, StringComparison.Ordinal) ? 1 : 0;

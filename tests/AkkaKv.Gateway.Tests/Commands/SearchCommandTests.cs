@@ -1,3 +1,4 @@
+using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Commands;

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;

@@ -28,6 +28,9 @@ internal sealed record Mutant(string Name, string? Violation = null)
     /// <summary>The rules of the replicas' search indexes.</summary>
     public IndexRules IndexRules { get; init; } = IndexRules.Default;
 
+    /// <summary>Whether the second query of a read-only transaction opens its index when it runs, instead of being pinned.</summary>
+    public bool OpensSecondQueryLate { get; init; }
+
     public GraphRules GraphRules { get; init; } = GraphRules.Default;
 
     /// <summary>Wraps the disk that the storage layer uses.</summary>

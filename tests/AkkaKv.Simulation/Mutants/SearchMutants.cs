@@ -20,7 +20,11 @@ internal static class SearchMutants
         Of("an index is published with a backlog", WrongResult, new() { PublishesOnlyCurrent = false }),
         Of("an index is published without a long document", WrongResult, new() { AwaitsLongDocuments = false }),
         Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
-        Of("a transaction's second query sees a later instant", WrongResult, new() { PinsTransactions = false }) with { FirstSeed = 3 },
+        Of("a transaction's second query sees a later instant", WrongResult, IndexRules.Default) with
+        {
+            OpensSecondQueryLate = true,
+            FirstSeed = 3,
+        },
         Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
         Of("a query in the log pays for its server's backlog", "R18|R25", new() { PaysLoggedDebt = false }),
         Of("a query in the log pays for its server's hidden documents", "R18|R25", new() { PurgesForLog = false }),

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
@@ -88,11 +89,16 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
 
     private void Finish(IPinnedRead opened, KeyValueState state, LogIndex index)
     {
-        var environment = new ReadEnvironment(int.MaxValue) { Graphs = workload.Graphs.Of(Server) };
+        var environment = new ReadEnvironment(int.MaxValue) { Cache = workload.Graphs.Of(Server) };
         var hasDocuments = false;
         using (opened)
         {
             var replies = opened is PinnedTransaction transaction ? Run(transaction, environment) : [Run((ReadSet)opened, environment)];
+            if (opened is PinnedTransaction && Cluster.Mutant.OpensSecondQueryLate)
+            {
+                using var late = ReadSet.Of(Search, RandomCommands.ArgumentsOf(_query.Command), state);
+                replies = [replies[0], Run(late, environment)];
+            }
 
             // A small heap may have no room for the old versions that a query needs.
             foreach (var reply in replies.Where(reply => Cluster.Plan.SmallHeapBytes == 0 || !$"{reply}".StartsWith("-OOM the query")))
@@ -109,7 +115,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     {
         using var reply = new ReplyWriter();
         var field = _query.IsNearest && !opened.Index!.IsReleased ? opened.Index.Content?.Definition.FindField("vector"u8) : null;
-        var graph = field is null ? null : environment.Graphs!.Find(field)?.Version;
+        var graph = field is null ? null : workload.Graphs.Of(Server)!.Find(field)?.Version;
         workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
         Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
         return Parse(reply);

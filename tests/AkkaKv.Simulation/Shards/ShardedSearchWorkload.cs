@@ -2,6 +2,7 @@ using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
@@ -130,7 +131,7 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
     {
         if (query.Parts.IsComplete)
         {
-            Check(query, IndexReads.Run(query.Command.Arguments, ReadSet.Of(query.Parts)));
+            Check(query, IndexReads.Run(query.Command.Arguments, query.Parts.ToReadSet()));
             (Merged, Repeated) = (Merged + 1, Repeated + (query.Rounds > 1 ? 1 : 0));
             BeginQuery();
             return;

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -25,11 +25,9 @@ internal readonly struct ReadContext
 
     public PointInTimeView? View => _readSet?.View;
 
-    public IndexSnapshot? Index => _readSet?.Index;
+    public IDerivedView? Derived => _readSet?.Derived;
 
     public bool IsInPinnedTransaction => _readSet?.IsInTransaction == true;
-
-    public Search.PartCollector? Parts => _readSet?.Parts;
 
     public int Database => _readSet?.Database ?? Inputs.Database;
 
@@ -40,7 +38,7 @@ internal readonly struct ReadContext
     public ReadContext ForScriptCalls()
     {
         var inputs = new ReadEnvironment(int.MaxValue, Inputs.Now, Inputs.RandomSeed, Inputs.UsageClock);
-        return new(inputs with { Reads = Inputs.Reads, Graphs = Inputs.Graphs }, State) { CountsAsAccess = CountsAsAccess };
+        return new(inputs with { Reads = Inputs.Reads, Cache = Inputs.Cache }, State) { CountsAsAccess = CountsAsAccess };
     }
 
     /// <summary>Returns the seed of the command whose reply begins at an offset, so that those of a transaction differ.</summary>

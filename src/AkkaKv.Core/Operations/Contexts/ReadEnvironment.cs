@@ -1,3 +1,4 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
@@ -43,11 +44,10 @@ internal readonly record struct ReadEnvironment(
     /// <summary>See <see cref="Execution.Caller"/>. Set only for transactions, and for commands that need it.</summary>
     public Access.User? Caller { get; init; }
 
-    /// <summary>Takes the result of an aggregation with a cursor. Null in scripts and transactions, and for other commands.</summary>
-    public Search.CursorHandover? Cursor { get; init; }
+    /// <summary>Null in scripts and transactions, and for commands without a cursor.</summary>
+    public ICursorSink? Cursor { get; init; }
 
-    /// <summary>This server's vector graphs; null to scan all vectors.</summary>
-    public Core.Search.GraphCache? Graphs { get; init; }
+    public ILocalCache? Cache { get; init; }
 
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };

@@ -1,5 +1,4 @@
-using AkkaKv.Core.Operations.Search;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -43,15 +42,16 @@ internal sealed class ReadSet : IPinnedRead
         IsSlow = BytesOf(operation, item) >= SlowBytesMin;
     }
 
-    private ReadSet(PartCollector parts) => (Parts, IsSlow) = (parts, true);
+    private ReadSet(IDerivedView derived) => (Derived, IsSlow) = (derived, true);
 
-    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database, IndexSnapshot? index)
+    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database, IDerivedView? derived)
     {
         Database = database;
         _keys = operation.Keys;
         IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
         if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
-        if (operation is IndexRead) (Index, IsSlow) = (index ?? IndexSnapshot.Open(state, arguments[1]), true);
+        Derived = derived ?? operation.OpenDerived(state, arguments);
+        IsSlow = Derived is not null;
         if (!NamesItsKeys(operation))
         {
             State = state;
@@ -88,11 +88,7 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>The reader whose abandonment fails this read; null if there is none.</summary>
     internal OldVersionReader? Reader => (OldVersionReader?)View ?? _slowRead;
 
-    /// <summary>The index that a search command names.</summary>
-    internal IndexSnapshot? Index { get; }
-
-    /// <summary>The answers of all shards to a search command, which it merges instead of reading an index.</summary>
-    internal PartCollector? Parts { get; }
+    internal IDerivedView? Derived { get; }
 
     /// <summary>
     /// The live state, for other reads of keys that are not known in advance. It keeps changing, which SCAN allows; a transaction runs
@@ -103,14 +99,14 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
     public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0)
     {
-        var readSet = new ReadSet(operation, arguments, state, database, index: null);
+        var readSet = new ReadSet(operation, arguments, state, database, derived: null);
         if (!readSet.IsInline) readSet.Pin();
         return readSet;
     }
 
-    /// <summary>Looks up the keys of a valid command. Its transaction owns the index, and must call <see cref="PinAll"/>.</summary>
-    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IndexSnapshot? index) =>
-        new(command.Operation, command.Arguments, state, command.Database, index) { IsInTransaction = true };
+    /// <summary>Looks up the keys of a valid command. Its transaction owns the view, and must call <see cref="PinAll"/>.</summary>
+    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IDerivedView? derived) =>
+        new(command.Operation, command.Arguments, state, command.Database, derived) { IsInTransaction = true };
 
     /// <summary>Pins the items of several reads. Returns what counts them, which the caller disposes, or null.</summary>
     public static SlowRead? PinAll(ReadOnlySpan<ReadSet> readSets, KeyValueState? state)
@@ -127,8 +123,8 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
     public static ReadSet Of(Operation operation, Item item, KeyValueState state, int database) => new(operation, item, state, database);
 
-    /// <param name="parts">Must be complete.</param>
-    public static ReadSet Of(PartCollector parts) => new(parts);
+    /// <summary>Creates the read set of a read that needs nothing of the state.</summary>
+    public static ReadSet Of(IDerivedView derived) => new(derived);
 
     /// <summary>Returns true if the arguments of a read name all the keys that it may access.</summary>
     public static bool NamesItsKeys(Operation operation) =>
@@ -207,7 +203,7 @@ internal sealed class ReadSet : IPinnedRead
     public void Dispose()
     {
         View?.Dispose();
-        Index?.Dispose();
+        Derived?.Dispose();
         _slowRead?.Dispose();
     }
 

@@ -121,6 +121,8 @@ internal sealed class FtDropIndex() : DefinitionCommand(
     /// <summary>The cost of finding and removing one document, in elements.</summary>
     private const int RemovalCost = 64;
 
+    internal override bool OnlyRemoves => true;
+
     /// <summary>No log could delete the documents and the index in one step, and a moving slot would keep its documents.</summary>
     private const string ShardsError =
         "ERR DD cannot delete the documents of several shards; drop the index without DD, and delete the keys with SCAN and UNLINK";

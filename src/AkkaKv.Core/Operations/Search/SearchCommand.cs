@@ -1,5 +1,7 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;
@@ -17,7 +19,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     public sealed override bool NeedsCaller => true;
 
-    internal sealed override bool MayQueryIndex => true;
+    internal sealed override bool MayUseDerivedState => true;
 
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
@@ -77,6 +79,9 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
     public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
 
+    internal sealed override IDerivedView OpenDerived(KeyValueState state, RequestArguments arguments) =>
+        IndexSnapshot.Open(state, arguments[1]);
+
     protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
@@ -112,12 +117,12 @@ internal abstract class IndexRead(int code, string line, string summary, Command
 internal abstract class IndexQuery(int code, string line, string summary) : ShardedRead(code, line, summary)
 {
     public sealed override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part) =>
-        WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Graphs = x.Read.Inputs.Graphs }, part);
+        WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Graphs = x.Read.Graphs }, part);
 
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
         index.IsTooLarge ? MemoryError(x[1])
         : index.IsBehind ? BuildingError(x[1])
-        : Read(ref x, new IndexReader(index, budget) { Graphs = x.Read.Inputs.Graphs });
+        : Read(ref x, new IndexReader(index, budget) { Graphs = x.Read.Graphs });
 
     protected abstract string? Read(ref Execution x, IndexReader reader);
 

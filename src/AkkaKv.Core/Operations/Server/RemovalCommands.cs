@@ -66,9 +66,9 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;
         if (hasMoved) x.Keyspace.Drop(item!);
-        x.Log.Databases.Indexes.IsRemoving = true;
+        x.Log.Databases.Derived.IsRemoving = true;
         var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
-        x.Log.Databases.Indexes.IsRemoving = false;
+        x.Log.Databases.Derived.IsRemoving = false;
         x.Reply.Integer(isRemoved ? 1 : 0);
     }
 

@@ -31,9 +31,6 @@ internal sealed class PinnedTransaction : IPinnedRead
     private readonly long _now;
     private readonly SlowRead? _slowRead;
 
-    /// <summary>Null unless <see cref="IndexRules.PinsTransactions"/> is switched off.</summary>
-    private readonly KeyValueState? _unpinned;
-
     /// <summary>One for each command; null for one with invalid arguments.</summary>
     private readonly List<ReadSet?> _readSets = [];
 
@@ -45,7 +42,7 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <param name="now">The current time in Unix milliseconds.</param>
     public PinnedTransaction(byte[] commands, KeyValueState state, long now)
     {
-        (_commands, _now, _unpinned) = (commands, now, state.Indexes.Rules.PinsTransactions ? null : state);
+        (_commands, _now) = (commands, now);
         var reader = new OperationReader();
         for (ReadOnlySpan<byte> rest = commands; AwaitedIndex is null && reader.TryRead(ref rest, out var command);)
             _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? LookUp(command, state) : null);
@@ -80,8 +77,7 @@ internal sealed class PinnedTransaction : IPinnedRead
                 continue;
             }
 
-            using var late = i > 0 && _unpinned is not null ? ReadSet.Of(operation, command.Arguments, _unpinned) : null;
-            x.Enter(command, new ReadContext(inputs, late ?? readSet) { CountsAsAccess = operation.CountsAsAccessIn(inputs) });
+            x.Enter(command, new ReadContext(inputs, readSet) { CountsAsAccess = operation.CountsAsAccessIn(inputs) });
             operation.Run(ref x);
         }
 

@@ -41,7 +41,7 @@ internal sealed class VSim() : VectorSetRead(
             else if (!arguments.Is(at, "NOTHREAD"u8) && ReadOption(arguments.From(at++), query, budget) is { } error) return error;
         }
 
-        Write(ref x, set.Format, query.Find(set, x.Read.Inputs.Graphs?.Find(x.Database, x[1]), budget), hasScores, hasAttributes);
+        Write(ref x, set.Format, query.Find(set, x.Read.Graphs?.Find(x.Database, x[1]), budget), hasScores, hasAttributes);
         return null;
     }
 

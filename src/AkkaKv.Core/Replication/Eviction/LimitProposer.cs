@@ -18,7 +18,7 @@ internal static class LimitProposer
         // An index that this server is still building keeps its room, which the data would otherwise take.
         var changes = bytes > logged
             ? bytes - logged > tolerance
-            : bytes == 0 || (logged - bytes > tolerance && state.Indexes.Catalog.All.All(static listed => listed.Index.IsBuilt));
+            : bytes == 0 || (logged - bytes > tolerance && state.Derived.IsBuilt);
         return changes ? wanted : wanted with { LocalBytes = logged };
     }
 

@@ -59,7 +59,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
 
     /// <summary>Returns this server's policy, with the smallest limit of all servers. CONFIG SET may have changed both.</summary>
     public MemoryLimit ConfiguredAt(KeyValueState state, Instant now) =>
-        new(WantedAt(state, now).Servers.MaxBeside(state.LargeCollectionBytes + state.Indexes.MemoryBytes), settings.EvictionPolicy);
+        new(WantedAt(state, now).Servers.MaxBeside(state.LargeCollectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
 
     /// <summary>Returns the use of memory by the limits that apply to the next command.</summary>
     public MemoryUse UseAt(KeyValueState state, Instant now) => new(state, state.MemoryLimits ?? EstimateAt(state, now));
@@ -77,7 +77,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
             servers = ServerLimits.Smaller(servers, logged.Servers);
         var max = state.Settings.Override(new MemoryLimit(servers.Max, settings.EvictionPolicy)).Max;
         var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
-        return new MemoryLimits(servers, settings.EvictionPolicy, lag, FormerMax: 0, state.Indexes.ExpectedBytes + state.SurplusSlabBytes);
+        return new MemoryLimits(servers, settings.EvictionPolicy, lag, FormerMax: 0, state.Derived.ExpectedBytes + state.SurplusSlabBytes);
     }
 
     /// <summary>Returns true if the other servers should learn which keys are read here.</summary>

@@ -1,23 +1,19 @@
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Proposes the removal of expired keys (R14), evicted keys (R23) and abandoned staging areas (R26). Only the leader's server does so, and
-/// the removals go through the log, so all replicas remove the same keys. The memory limits and the state of search indexes (R34) take
+/// the removals go through the log, so all replicas remove the same keys. The memory limits and the progress of derived state (R34) take
 /// the same way.
 /// </summary>
 internal sealed class RemovalProposer(
     ProtocolRules rules, ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready, long seed)
 {
-    private const int AnnouncementsMax = 64;
-
     private readonly KeyEvictor _evictor = new(seed);
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
-    private readonly RemovalPacer _pacer = new();
 
     /// <summary>Returns the time at which the next key expires, but at most a minute from now; never if no key has an expiry.</summary>
     public Instant NextWake(KeyValueState state, Instant now) => state.SoonestExpiry is var expiry && expiry != Item.NoExpiry
@@ -39,7 +35,7 @@ internal sealed class RemovalProposer(
         // A log that is being replayed contains the evictions for its own writes.
         var limits = LimitProposer.WithLocalBytes(memory.WantedAt(state, now), state);
         if (!state.IsReplaying) _evictor.Choose(state, new MemoryUse(state, limits), log.BytesAfter(state.AppliedIndex), _evicted);
-        _pacer.Trim(state, _expired, expiredIn, _evicted);
+        state.Derived.LimitRemovals(state, _expired, expiredIn, _evicted);
         if (state.Applied.Epoch == epoch && rules.LogsMemoryLimits && LimitProposer.Next(limits, state, _evicted) is { } next)
             forwarder.Announce(next);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
@@ -50,13 +46,7 @@ internal sealed class RemovalProposer(
         }
 
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
-        if (state.Indexes.Catalog.All.Count > 0) Announce(state.Indexes);
+        forwarder.Announce(state.Derived);
         forwarder.Propose(epoch, ready, now);
-    }
-
-    private void Announce(IndexMaintainer indexes)
-    {
-        foreach (var index in indexes.Unannounced.Take(AnnouncementsMax)) forwarder.Announce(index);
-        if (indexes is { Debt: { Owed: > 0 } debt, HasSettled: true }) forwarder.Settle(debt);
     }
 }

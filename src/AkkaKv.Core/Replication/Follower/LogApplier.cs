@@ -51,7 +51,7 @@ internal sealed class LogApplier(
     public void Replace(KeyValueState next)
     {
         next.ReplayedUpTo = State.ReplayedUpTo;
-        State.Indexes.Close();
+        State.Derived.Close();
         _views.Collect(State);
         State = Configure(next, settings);
     }
@@ -104,13 +104,13 @@ internal sealed class LogApplier(
         return true;
     }
 
-    /// <summary>Continues to build the search indexes, on another thread if necessary. Returns true if there may be more to do.</summary>
-    public bool StepIndexes()
+    /// <summary>Continues to build the derived state, on another thread if necessary. Returns true if there may be more to do.</summary>
+    public bool StepDerivedState()
     {
         if (State.IsMetadataOnly) return false;
-        var (indexes, mayBuild) = (State.Indexes, !State.IsReplaying);
-        var hasWorked = indexes.Step(mayBuild);
-        if (indexes.Reading.IsBlocking && !_isResting) BeginLarge(new LargeIndexStep(indexes, mayBuild));
+        var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
+        var hasWorked = derived.Step(mayBuild);
+        if (derived.NeedsLongStep && !_isResting) BeginLarge(new LargeDerivationStep(derived, mayBuild));
         return hasWorked;
     }
 

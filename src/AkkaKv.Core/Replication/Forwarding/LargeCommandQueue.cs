@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
 {
-    /// <summary>Below feature level 7, a search command may hold this many times the memory that it is charged for.</summary>
+    /// <summary>Below feature level 7, a query may hold this many times the memory that it is charged for.</summary>
     private const int UnchargedFactor = 8;
 
     private readonly WaitingRequests _waiting = new();
@@ -32,7 +32,7 @@ internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
         request = null;
         if (Count == 0 || _inFlight is not null || !throttle.MayStart(now)) return false;
         var (original, prefix) = (_waiting.Take(), new OperationWriter());
-        if (!rules.ChargesTemporaryMemory && BeginsWithSearch(original))
+        if (!rules.ChargesTemporaryMemory && BeginsWithQuery(original))
             limits = limits with { MemoryBytes = limits.MemoryBytes / UnchargedFactor };
         LargeCommand.Write(prefix, limits);
         request = _inFlight = new ClientRequest((byte[])[.. prefix.Written, .. original.Commands.Span], original.Count + 1, original.Sink);
@@ -52,9 +52,9 @@ internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
     /// <inheritdoc cref="WaitingRequests.Refuse"/>
     public int Refuse(Predicate<ClientRequest> match, ReplyStatus status) => _waiting.Refuse(match, status);
 
-    private static bool BeginsWithSearch(ClientRequest request)
+    private static bool BeginsWithQuery(ClientRequest request)
     {
         var commands = request.Commands.Span;
-        return new OperationReader().TryRead(ref commands, out var first) && MemoryDemand.UsesSearchIndex(first);
+        return new OperationReader().TryRead(ref commands, out var first) && MemoryDemand.UsesDerivedState(first);
     }
 }

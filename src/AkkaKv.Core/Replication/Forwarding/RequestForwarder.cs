@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -182,14 +181,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         if (_commands.Length < Limits.EntryBytesTarget) RemovalIfUnchanged.Write<T>(_commands, item, database);
     }
 
-    /// <summary>Adds to the next proposal that this server has built or lost an index.</summary>
-    public void Announce(IndexAnnouncement index) => IndexState.Write(_commands, index);
+    /// <summary>Adds the progress of this server's derived state to the next proposal.</summary>
+    public void Announce(DerivedState derived) => derived.Announce(_commands);
 
     /// <summary>Adds new memory limits to the next proposal.</summary>
     public void Announce(in MemoryLimits limits) => SetMemoryLimits.Write(_commands, limits);
-
-    /// <summary>Adds to the next proposal that this server has indexed the writes so far.</summary>
-    public void Settle(IndexDebt debt) => IndexSettled.Write(_commands, debt);
 
     /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
     public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -10,7 +11,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 /// <param name="files">Null to save no graphs.</param>
 /// <param name="heap">Counts the <see cref="TreeGraph.SurplusBytes"/>, as old versions.</param>
-internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable heap)
+internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable heap) : ILocalCache
 {
     private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
 

@@ -37,7 +37,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
 
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            foreach (var key in state.TableOf(database)?.VectorKeys.All ?? Enumerable.Empty<byte[]>())
+            foreach (var key in state.TableOf(database)?.CacheableKeys.All ?? Enumerable.Empty<byte[]>())
             {
                 if (state.Peek(key, database) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
                 Tree? tree = item.Ownership.TryPin() ? item.Elements : null;

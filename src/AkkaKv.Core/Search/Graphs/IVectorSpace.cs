@@ -1,3 +1,5 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Search;
 
 /// <summary>
@@ -35,7 +37,9 @@ internal static class VectorSpaceExtensions
 }
 
 /// <summary>The index of a collection whose elements have vectors. A large one gets a graph.</summary>
-internal interface IVectorCollection
+internal interface IVectorCollection : ICacheableCollection
 {
     IVectorSpace Space { get; }
+
+    long ICacheableCollection.UncachedElementsMax => GraphRules.ScannedElementsMax;
 }

@@ -54,8 +54,6 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The number of writes that have not made their documents smaller. It differs between replicas.</summary>
     public long GrowingWrites { get; private set; }
 
-    public bool HasCharges => _elements > 0;
-
     /// <summary>Gives the entry its <see cref="Allowance"/>.</summary>
     /// <param name="isBulk">See <see cref="IndexMaintainer.IsBulk"/>.</param>
     public void BeginEntry(LogIndex entry, bool isBulk)

@@ -1,4 +1,7 @@
+using AkkaKv.Core.Modules;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -7,7 +10,7 @@ namespace AkkaKv.Core.Search;
 /// Decides when the indexes of one replica are updated and built (rule R34): within a budget at the end of each entry, in steps between
 /// entries, and completely before a query in the log. Used by the thread that applies entries, apart from the members that say otherwise.
 /// </summary>
-internal sealed class IndexMaintainer
+internal sealed class IndexMaintainer : DerivedState
 {
     /// <summary>However large the heap, a query in the log waits for no more hidden documents than have this many bytes.</summary>
     private const long HiddenBytesMax = 32 * 1024 * 1024;
@@ -21,7 +24,11 @@ internal sealed class IndexMaintainer
     /// <summary>Indexing this much text takes up to 100 ms.</summary>
     private const int BulkEntryBytes = 64 * 1024;
 
+    /// <summary>The most indexes whose state one proposal announces, so that it stays small.</summary>
+    private const int AnnouncementsMax = 64;
+
     private readonly Databases _databases;
+    private readonly RemovalPacer _removals = new();
     private readonly BacklogPacer _pacer = new();
     private readonly IndexAnnouncer _announcer = new();
 
@@ -46,8 +53,10 @@ internal sealed class IndexMaintainer
 
     public IndexMaintainer(Databases databases, KeyHash hash)
     {
-        (_databases, Workspace) = (databases, new IndexWorkspace(new KeyComparer(hash), databases.Writer.Pool));
-        (Catalog, Ledger) = (new IndexCatalog(databases, Workspace.Comparer, this), new IndexLedger(databases));
+        _databases = databases;
+        Workspace = new IndexWorkspace(new KeyComparer(hash), databases.Writer.Pool);
+        Catalog = new IndexCatalog(databases, Workspace.Comparer, this);
+        Ledger = new IndexLedger(databases);
         Readers = new ReaderGuard(databases);
     }
 
@@ -62,9 +71,6 @@ internal sealed class IndexMaintainer
     public ReaderGuard Readers { get; }
 
     public ReadingLimit Reading => Workspace.Reading;
-
-    /// <summary>True while a key is being expired or evicted. No client waits for that, so the indexes may take their time.</summary>
-    public bool IsRemoving { get; set; }
 
     public IndexDebt Debt => Ledger.Debt;
 
@@ -82,14 +88,15 @@ internal sealed class IndexMaintainer
         }
     } = IndexRoom.Unlimited;
 
-    /// <summary>The memory of all indexes, as far as they are built. For any thread.</summary>
-    public long MemoryBytes => Volatile.Read(ref _memoryBytes);
+    public override long MemoryBytes => Volatile.Read(ref _memoryBytes);
 
-    /// <summary>
-    /// An estimate of <see cref="MemoryBytes"/> once the removals in the backlogs have been worked off. Without a backlog the two are
-    /// equal. For any thread.
-    /// </summary>
-    public long ExpectedBytes => Volatile.Read(ref _expectedBytes);
+    public override long ExpectedBytes => Volatile.Read(ref _expectedBytes);
+
+    public override bool IsBuilt => Catalog.All.All(static listed => listed.Index.IsBuilt);
+
+    public override bool DelaysEntries => HoldsWrites || IsCrowded;
+
+    public override bool NeedsLongStep => Reading.IsBlocking;
 
     /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
     public bool LacksMemory => _lacksMemory;
@@ -138,19 +145,16 @@ internal sealed class IndexMaintainer
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
-    /// <summary>Estimates by how much removing a key of database 0 lowers <see cref="ExpectedBytes"/>.</summary>
-    public long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
+    public override long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
 
-    /// <inheritdoc cref="IndexRoom.Of"/>
-    public void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
+    public override void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
     {
         _limits = (state, heap, limit, smallest);
         Readers.CountIn(heap);
         UpdateRoom();
     }
 
-    /// <summary>Gives back what the indexes of a state that is being replaced have counted in the heap's table.</summary>
-    public void Close()
+    public override void Close()
     {
         _limits?.Heap.Report(HeapShare.Indexing, 0);
         _limits = null;
@@ -160,23 +164,25 @@ internal sealed class IndexMaintainer
     /// <summary>Returns true if queries may index much of an entry's writes without a charge. It is the same on all replicas.</summary>
     public bool IsBulk(Entry entry) => entry.Payload.Length > BulkEntryBytes && Catalog.HasDefinitions;
 
-    /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
-    public void BeginEntry(Entry entry, bool isOffThread)
+    public override bool DelaysQueriesIn(Entry entry) => HasLongBuild || IsBulk(entry);
+
+    public override void BeginEntry(Entry entry, bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
         Ledger.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
     }
 
+    public override long TakeCharges() => Ledger.TakeCharges();
+
     /// <summary>Adds what the commands of an entry have left unpaid to the <see cref="Debt"/>. No rollback can undo that.</summary>
-    public void RecordDebt(Entry entry)
+    public override void EndCommands(Entry entry)
     {
         if (Ledger.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
             _databases.StoreScriptTable(IndexDebt.Name, Debt.Add(weight, entry.Index).Table, entry.Index, entry.Timestamp);
     }
 
-    /// <param name="mayBuild">False while an old log is replayed, which is faster without indexes.</param>
-    public void EndEntry(bool mayBuild)
+    public override void EndEntry(bool mayBuild)
     {
         Refresh();
         if (_usage.MemoryBytes == 0 && _changed.Count == 0)
@@ -201,9 +207,7 @@ internal sealed class IndexMaintainer
         EndWork();
     }
 
-    /// <summary>Does a little work between entries. Returns false if there was none.</summary>
-    /// <param name="isOffThread">True if the step may take its time, as it must once <see cref="Reading"/> is blocking.</param>
-    public bool Step(bool mayBuild, bool isOffThread = false)
+    public override bool Step(bool mayBuild, bool isOffThread = false)
     {
         Refresh();
         var spent = WorkOffBacklogs(Pace.StepWork, isOffThread);
@@ -211,6 +215,16 @@ internal sealed class IndexMaintainer
         var hasWorked = Purge(rest) | Build(mayBuild ? rest : 0);
         EndWork();
         return hasWorked || spent > 0;
+    }
+
+    public override void LimitRemovals(KeyValueState state, List<Item> expired, int expiredIn, List<(Item Item, int Database)> evicted) =>
+        _removals.Trim(state, expired, expiredIn, evicted);
+
+    public override void Announce(OperationWriter proposal)
+    {
+        if (Catalog.All.Count == 0) return;
+        foreach (var index in Unannounced.Take(AnnouncementsMax)) IndexState.Write(proposal, index);
+        if (Debt is { Owed: > 0 } debt && HasSettled) IndexSettled.Write(proposal, debt);
     }
 
     /// <summary>

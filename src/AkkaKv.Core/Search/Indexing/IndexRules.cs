@@ -34,7 +34,4 @@ internal sealed record IndexRules
 
     /// <summary>A query outside the log returns documents as they were when it began.</summary>
     public bool ReadsSuperseded { get; init; } = true;
-
-    /// <summary>All queries of a read-only transaction see the same instant, however long the earlier ones take.</summary>
-    public bool PinsTransactions { get; init; } = true;
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -14,9 +15,8 @@ internal sealed class RemovalPacer
     /// <summary>The counters of the <see cref="IndexLedger"/> at the previous round.</summary>
     private (long AddedWeight, long GrowingWrites) _last;
 
-    /// <summary>Takes the keys that must wait for a later round out of the lists. The previous round must have been applied.</summary>
-    /// <param name="expired">Keys of the database <paramref name="expiredIn"/> that have expired, or have expired fields.</param>
-    /// <param name="evicted">Keys in the order in which the policy wants them evicted.</param>
+    /// <inheritdoc cref="DerivedState.LimitRemovals"/>
+    /// <remarks>The previous round must have been applied.</remarks>
     public void Trim(KeyValueState state, List<Item> expired, int expiredIn, List<(Item Item, int Database)> evicted)
     {
         var (ledger, last) = (state.Indexes.Ledger, _last);

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 
@@ -8,7 +9,7 @@ namespace AkkaKv.Core.Search;
 /// while writes continue, unless its version is released: its members then throw <see cref="IndexVersionReleasedException"/>. Used by one
 /// thread at a time.
 /// </summary>
-internal sealed class IndexSnapshot : IDisposable
+internal sealed class IndexSnapshot : IDerivedView
 {
     private IndexVersion? _entered;
     private IndexContent? _contentInLog;

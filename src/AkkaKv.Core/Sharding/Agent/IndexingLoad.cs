@@ -17,8 +17,8 @@ internal readonly struct IndexingLoad
     public IndexingLoad(KeyValueState state, MoveLimits limits)
     {
         // The size of an index that is being built is unknown. That of the data stands in for it.
-        var isBuilt = state.Indexes.Catalog.All.All(static listed => listed.Index.IsBuilt);
-        (_limits, _bytesPerKey) = (limits, (double)(isBuilt ? state.Indexes.MemoryBytes : state.DataBytes) / Math.Max(1, state.Count));
+        var isBuilt = state.Derived.IsBuilt;
+        (_limits, _bytesPerKey) = (limits, (double)(isBuilt ? state.Derived.MemoryBytes : state.DataBytes) / Math.Max(1, state.Count));
     }
 
     /// <summary>The most keys to move or delete at a time; null if the shard has no index.</summary>

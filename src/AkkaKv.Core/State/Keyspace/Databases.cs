@@ -1,6 +1,6 @@
 using System.Numerics;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
@@ -37,7 +37,7 @@ internal sealed class Databases
         UndoLog = new UndoLog(reclaimer);
         Observers = new WriteObservers(Outcomes, Removals);
         First = Open(0);
-        Indexes = new IndexMaintainer(this, hash);
+        Derived = ModuleTable.CreateDerivedState(this, hash);
     }
 
     /// <summary>Database 0.</summary>
@@ -68,8 +68,8 @@ internal sealed class Databases
 
     public WriteObservers Observers { get; }
 
-    /// <summary>The search indexes of database 0. Those of a staging area are only defined, and never built.</summary>
-    public IndexMaintainer Indexes { get; }
+    /// <summary>What is derived from database 0. In a staging area it stays empty.</summary>
+    public DerivedState Derived { get; }
 
     /// <summary>The number of keys in all databases that clients can select.</summary>
     public long Count => Sum(static keyspace => keyspace.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);

@@ -65,7 +65,7 @@ internal sealed class KeyTable
 
     public LargeKeys LargeKeys { get; }
 
-    public VectorKeys VectorKeys { get; } = new();
+    public CacheableKeys CacheableKeys { get; } = new();
 
     /// <summary>Null unless something is derived from the keys. It stays with the table when that is flushed or swapped.</summary>
     public ITableObserver? Observer { get; set; }
@@ -155,7 +155,7 @@ internal sealed class KeyTable
     {
         var (number, address) = (NumberOf(item.Hash), item.Location.Address);
         Observer?.OnChanging(old, item);
-        VectorKeys.OnChange(old, item);
+        CacheableKeys.OnChange(old, item);
         Preserve(item.Hash, old?.Location.Address ?? default, address);
         if (_partitions[number] is not { } partition)
         {
@@ -183,7 +183,7 @@ internal sealed class KeyTable
     {
         var number = NumberOf(item.Hash);
         Observer?.OnChanging(item, null);
-        VectorKeys.OnChange(item, null);
+        CacheableKeys.OnChange(item, null);
         Preserve(item.Hash, item.Location.Address, default);
         var partition = _partitions[number]!;
         partition.Remove(item.Hash, item.Location.Address);

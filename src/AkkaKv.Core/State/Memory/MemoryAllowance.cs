@@ -21,7 +21,7 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
         var bytes = heap.CommandBytesBeside(operation is UploadChunk ? dataBytes - uploadBytes : dataBytes);
 
         // A removal may also use what its input leaves of the other half of the share.
-        if (largeInputBytes is { } inputBytes && MemoryDemand.OnlyRemoves(operation)) bytes += Math.Max(0, bytes - inputBytes);
+        if (largeInputBytes is { } inputBytes && operation.OnlyRemoves) bytes += Math.Max(0, bytes - inputBytes);
 
         // A restore may reach any size that the store of its backup can have had.
         var dataBytesMax = operation.Is(CommandFlags.Staging) ? heap.CeilingBytes : heap.HardBytes;

@@ -84,7 +84,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     private static bool MayPassHardLimit(Operation operation, bool isLarge, in MemoryUse use)
     {
         var hasUndoLog = isLarge || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
-        return (hasUndoLog || use.IsAtHardLimit) && !MemoryDemand.OnlyRemoves(operation);
+        return (hasUndoLog || use.IsAtHardLimit) && !operation.OnlyRemoves;
     }
 
     /// <summary>The work is in proportion to the deletions, because each hole in a slab takes one record.</summary>

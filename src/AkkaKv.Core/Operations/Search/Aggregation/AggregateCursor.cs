@@ -1,3 +1,5 @@
+using AkkaKv.Core.Modules;
+
 namespace AkkaKv.Core.Operations.Search;
 
 /// <summary>The options of WITHCURSOR.</summary>
@@ -15,7 +17,7 @@ internal sealed record AggregateCursor(AggregateResult Result, CursorOptions Opt
 /// <summary>
 /// Takes a cursor from a read to its server, which keeps it and writes the reply. A read may be repeated, so it must have no other effect.
 /// </summary>
-internal sealed class CursorHandover
+internal sealed class CursorHandover : ICursorSink
 {
     /// <summary>The result of the last attempt that succeeded, which has written no reply.</summary>
     public AggregateCursor? Cursor { get; set; }

@@ -17,7 +17,7 @@ internal sealed class FtAggregate() : IndexQuery(
 
     protected override string? Read(ref Execution x, IndexReader reader)
     {
-        var handover = x.IsInLog ? null : x.Read.Inputs.Cursor;
+        var handover = x.IsInLog ? null : x.Read.Handover;
         if (Parse(x.Arguments, reader.Definition, reader.Budget, handover is not null, out var options, out var query) is { } error)
             return error;
 
@@ -43,7 +43,7 @@ internal sealed class FtAggregate() : IndexQuery(
     protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
     {
         var definition = index.Index.Definition;
-        if (Parse(x.Arguments, definition, budget, x.Read.Inputs.Cursor is not null, out var options, out var query) is { } error)
+        if (Parse(x.Arguments, definition, budget, x.Read.Handover is not null, out var options, out var query) is { } error)
             return error;
 
         var run = new PipelineRun(budget, index.Index.Comparer, x.RandomSeed);
@@ -91,7 +91,7 @@ internal sealed class FtAggregate() : IndexQuery(
         ref Execution x, AggregateResult result, AggregateOptions options, IndexDefinition definition, PipelineRun run)
     {
         if (run.IsStopped) return run.Error;
-        if (options.Cursor is { } cursor) x.Read.Inputs.Cursor!.Cursor = new AggregateCursor(result, cursor, definition.Prefixes);
+        if (options.Cursor is { } cursor) x.Read.Handover!.Cursor = new AggregateCursor(result, cursor, definition.Prefixes);
         else result.Write(x.Reply, ..);
         return null;
     }
