@@ -121,7 +121,7 @@ public sealed class DeploymentBackupTests
         state.RestoreLevel(FeatureLevel.V5);
         state.Parts.Shard.Reset(State(shard, slots));
         state.Restore(new LogPosition(new Epoch(1, 0, 1), new LogIndex(10 + shard)), 1, StoreRegistry.Empty, 0, [], null);
-        foreach (var (database, key) in keys.Select(static key => (0, key)).Append((Databases.ScriptDatabase, "script")))
+        foreach (var (database, key) in keys.Select(static key => (0, key)).Append((Databases.SystemDatabase, "script")))
             state.OpenForRestore(database).TryRestore(Encoding.ASCII.GetBytes(key), [(byte)shard], new LogIndex(1), Item.NoExpiry);
 
         using var view = state.OpenView();

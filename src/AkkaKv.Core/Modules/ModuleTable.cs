@@ -22,6 +22,8 @@ internal static class ModuleTable
         }
     }
 
+    public static IDerivedDefinitions Definitions => field ??= All.Single(static module => module.Definitions is not null).Definitions!;
+
     /// <summary>Adds the modules that are not registered yet. A process may have several hosts.</summary>
     public static void Register(ImmutableArray<Module> modules) => ImmutableInterlocked.Update(ref _registered, known =>
     {

@@ -10,6 +10,8 @@ namespace AkkaKv.Core.Search;
 /// <summary>Search indexes and vector sets.</summary>
 internal sealed class SearchModule : Module
 {
+    public override IDerivedDefinitions Definitions { get; } = new IndexDefinitions();
+
     public override DataType[] CreateTypes() => [new VectorSetType()];
 
     public override Operation[] CreateOperations() =>

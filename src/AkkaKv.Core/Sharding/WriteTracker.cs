@@ -40,7 +40,7 @@ internal sealed class WriteTracker(SlotSet slots) : IWriteObserver, IDisposable
 
     public void OnWrite(int database, Item? old, Item? item)
     {
-        if (database == Databases.ScriptDatabase) return;
+        if (database == Databases.SystemDatabase) return;
         if (_isClosed) _observers!.Remove(this);
         else Add(database, item ?? old!, old is null ? WriteKind.Creation : item is null ? WriteKind.Removal : WriteKind.Change);
     }
@@ -48,7 +48,7 @@ internal sealed class WriteTracker(SlotSet slots) : IWriteObserver, IDisposable
     /// <summary>The tracker cannot tell which keys have come and gone. Its move would fail anyway, and the next one scans again.</summary>
     public void OnReplace(int database)
     {
-        if (database != Databases.ScriptDatabase) _observers!.Remove(this);
+        if (database != Databases.SystemDatabase) _observers!.Remove(this);
     }
 
     /// <summary>

@@ -25,7 +25,7 @@ internal sealed class ItemLoader(Databases databases)
             return Describe(header, "is reserved for the change stream");
         var collection = header.Type as CollectionType;
         if (!(collection?.IsShape(header.Elements, header.Auxiliary) ?? header is { Elements: 0, Auxiliary: 0 })) return Malformed(header);
-        if (header.Database == Databases.ScriptDatabase && !StagedScripts.IsScriptCache(header, x.Rules)) return Malformed(header);
+        if (header.Database == Databases.SystemDatabase && !StagedScripts.IsScriptCache(header, x.Rules)) return Malformed(header);
 
         var keyspace = databases.Open(header.Database);
         var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
@@ -66,7 +66,7 @@ internal sealed class ItemLoader(Databases databases)
             var expected = elements.Count + count;
             type.Add(fragment, count, ref elements, ref index, keyspace.WriterFor(target));
             if (elements.Count != expected) return Malformed(header); // A key occurs twice.
-            var allowsSequenced = x.Rules.OrdersSmallCollections && header.Database != Databases.ScriptDatabase;
+            var allowsSequenced = x.Rules.OrdersSmallCollections && header.Database != Databases.SystemDatabase;
             if (!type.AreConsistent(elements, allowsSequenced)) return Malformed(header);
         }
 
@@ -92,7 +92,7 @@ internal sealed class ItemLoader(Databases databases)
         while (Page.TryTake(ref fragment, out var key, out var value))
         {
             if (!type.IsElement(key, value)) return false;
-            if (header.Database == Databases.ScriptDatabase && !ItemValidator.IsScriptField(header.Key, key, value, rules)) return false;
+            if (header.Database == Databases.SystemDatabase && !ItemValidator.IsSystemField(header.Key, key, value, rules)) return false;
         }
 
         return true;

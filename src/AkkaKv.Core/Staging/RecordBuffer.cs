@@ -76,7 +76,7 @@ internal sealed class RecordBuffer
     {
         Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 3];
         return CopyTo(head, chunk) < head.Length
-            || head is [.., (byte)RecordKind.Item, <= Databases.ScriptDatabase, (byte)ItemType.String];
+            || head is [.., (byte)RecordKind.Item, <= Databases.SystemDatabase, (byte)ItemType.String];
     }
 
     private string? Hold(scoped ref ReadOnlySpan<byte> chunk)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
@@ -15,7 +16,7 @@ namespace AkkaKv.Core.Staging;
 /// Command    one write command, as <see cref="OperationWriter"/> encodes it
 /// Library    name length, name, <see cref="Operations.Scripts.LibraryRecord"/>; from feature level 6
 /// Patch      <see cref="ItemHeader"/> with the new expiry and no counts, <see cref="PatchEdit"/>...; from feature level 6
-/// Index      name length, name, <see cref="Search.IndexEntry"/> of a search index or an alias; from feature level 6
+/// Index      name length, name, value of a field of the <see cref="IDerivedDefinitions"/>; from feature level 6
 ///
 /// fragment   (key length, value length, key, value)...
 /// </code>
@@ -65,7 +66,7 @@ internal enum RecordKind : byte
 internal sealed record ItemHeader(int Database, DataType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
 {
     public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source, Rules rules) =>
-        RecordFormat.TryRead(ref source, out var database, Databases.ScriptDatabase)
+        RecordFormat.TryRead(ref source, out var database, Databases.SystemDatabase)
         && RecordFormat.TryRead(ref source, out var code, byte.MaxValue) && DataTypeTable.Find((ItemType)code, rules) is { } type
         && RecordFormat.TryRead(ref source, out var expireAt) && expireAt > 0
         && RecordFormat.TryRead(ref source, out var elements, int.MaxValue)

@@ -38,7 +38,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
     {
-        if (database == Databases.ScriptDatabase && StagedScripts.TryWrite(item, this)) return;
+        if (database == Databases.SystemDatabase && StagedScripts.TryWrite(item, this)) return;
         WriteHeader(database, item);
         while (HasFragments) WriteFragment();
     }

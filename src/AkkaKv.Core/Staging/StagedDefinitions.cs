@@ -1,8 +1,8 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -19,16 +19,6 @@ internal static class StagedDefinitions
     /// <summary>More scripts, functions and indexes are merged off the replication thread. This many take about ten milliseconds.</summary>
     private const int InlineMergesMax = 2048;
 
-    private static readonly byte[][] Code =
-        [[.. ScriptTables.Loaded], [.. ScriptTables.Recent], [.. Libraries.All], [.. Libraries.Functions]];
-
-    /// <summary>The tables that a commit does not replace at a shard other than shard 0.</summary>
-    private static readonly byte[][] Copies =
-    [
-        [.. ScriptTables.Loaded], [.. ScriptTables.LongLimit], [.. Libraries.All], [.. Libraries.Functions],
-        [.. DefinitionTables.Offered], [.. DefinitionTables.Unshared],
-    ];
-
     /// <summary>
     /// Commits the open area. Returns false if nothing was changed: the command has then failed, or was refused as too large.
     /// </summary>
@@ -37,21 +27,12 @@ internal static class StagedDefinitions
     {
         if (!RequireMergeable(ref x, area)) return false;
         if (MergesCode(x, area)) MergeCode(ref x, area);
-        List<byte[]> names = x.Shard?.Id switch { null => [], 0 => [[.. DefinitionTables.Configured]], _ => [.. Copies] };
-        if (x.Rules.MergesCodeAtCommit)
-        {
-            if (area.Mode != StagingMode.Replace) names.AddRange(Code);
-            if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptTables.LongLimit]);
-            names.Add([.. StagedScripts.LimitIsSet]); // The store has no such table, so this removes the area's.
-        }
-
-        var kept = new HashValue[names.Count];
-        for (var i = 0; i < names.Count; i++) kept[i] = x.GetScriptTable(names[i]);
-        var indexes = x.Rules.StagesIndexes ? IndexesAfter(x, area) : default;
+        var kept = new List<(SystemTable Table, HashValue Content)>();
+        foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn)) kept.Add((table, x.GetTable(table)));
+        var definitions = x.Rules.StagesIndexes ? DerivedDefinitionsAfter(x, area) : default;
         x.Log.Staging.Commit(holdsExpiry, x.Now, x.Rules);
-        for (var i = 0; i < names.Count; i++) x.SetScriptTable(names[i], kept[i]);
-        if (x.Rules.StagesIndexes && !(indexes.IsEmpty && x.GetIndexes().IsEmpty)) x.SetIndexes(indexes);
-        if (x.Rules.StagesIndexes) x.RebuildIndexes();
+        foreach (var (table, content) in kept) x.SetTable(table, content);
+        if (x.Rules.StagesIndexes) ModuleTable.Definitions.OnCommitted(ref x, definitions);
         if (users is not null && x.Shard is not { Id: > 0 }) x.Log.Users = users;
         x.RaiseDefinitionVersion();
         return true;
@@ -60,17 +41,17 @@ internal static class StagedDefinitions
     /// <summary>Returns false if the area's definitions cannot join the store's. The command then failed, or was too large.</summary>
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
-        if (x.Rules.StagesIndexes && !RequireRoomForIndexes(ref x, area)) return false;
+        if (x.Rules.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
         if (!MergesCode(x, area)) return true;
-        var (libraries, functions) = (TableOf(area, Libraries.All), TableOf(area, Libraries.Functions));
-        var scripts = TableOf(area, ScriptTables.Loaded).Count + TableOf(area, ScriptTables.Recent).Count;
+        var (libraries, functions) = (area.GetTable(SystemTables.Libraries), area.GetTable(SystemTables.Functions));
+        var scripts = area.GetTable(SystemTables.LoadedScripts).Count + area.GetTable(SystemTables.RecentScripts).Count;
         if (!x.Log.IsOffThread && functions.Count + scripts > InlineMergesMax)
         {
             x.Budget.RefuseAsTooLarge();
             return false;
         }
 
-        var owners = x.GetScriptTable(Libraries.Functions);
+        var owners = x.GetTable(SystemTables.Functions);
         for (var function = functions.Elements.First; function.IsFound; function.MoveNext())
         {
             if (owners.Find(NameTree.At(function)) is not { IsFound: true } owner || libraries.Find(owner.Value).IsFound) continue;
@@ -83,23 +64,39 @@ internal static class StagedDefinitions
         return true;
     }
 
-    private static bool RequireRoomForIndexes(ref Execution x, StagingArea area)
+    /// <summary>Returns the cases that apply to a commit. It is charged for a table once for each case that keeps the table.</summary>
+    private static List<KeptByRestore> CasesOf(in Execution x, StagingArea area)
     {
-        var staged = TableOf(area, IndexTable.Name);
-        if (!x.Log.IsOffThread && staged.Count + x.GetIndexes().Count > InlineMergesMax)
+        var cases = new List<KeptByRestore>();
+        if (x.Shard is { } shard) cases.Add(shard.Id == 0 ? KeptByRestore.AtFirstShard : KeptByRestore.AtOtherShards);
+        if (!x.Rules.MergesCodeAtCommit) return cases;
+        if (area.Mode != StagingMode.Replace) cases.Add(KeptByRestore.WhenMerging);
+        if (area.GetTable(SystemTables.LimitIsStaged).IsEmpty) cases.Add(KeptByRestore.WithoutScriptLimit);
+        cases.Add(KeptByRestore.Always);
+        return cases;
+    }
+
+    private static bool RequireDerivedMergeable(ref Execution x, StagingArea area)
+    {
+        var table = ModuleTable.Definitions.Table;
+        var staged = area.GetTable(table);
+        if (!x.Log.IsOffThread && staged.Count + x.GetTable(table).Count > InlineMergesMax)
         {
             x.Budget.RefuseAsTooLarge();
             return false;
         }
 
-        if (IndexesAfter(x, area).Count <= IndexTable.EntriesMax) return true;
-        x.Reply.Error($"ERR the store would have more than {IndexTable.EntriesMax} indexes and aliases; nothing was changed");
+        if (ModuleTable.Definitions.CheckMerged(DerivedDefinitionsAfter(x, area)) is not { } error) return true;
+        x.Reply.Error(error);
         return false;
     }
 
-    private static HashValue IndexesAfter(in Execution x, StagingArea area) => x.Shard is { Id: > 0 }
-        ? x.GetIndexes()
-        : StagedIndexes.Merge(area.Mode == StagingMode.Replace ? default : x.GetIndexes(), TableOf(area, IndexTable.Name));
+    private static HashValue DerivedDefinitionsAfter(in Execution x, StagingArea area)
+    {
+        var table = ModuleTable.Definitions.Table;
+        if (x.Shard is { Id: > 0 }) return x.GetTable(table);
+        return ModuleTable.Definitions.Merge(area.Mode == StagingMode.Replace ? default : x.GetTable(table), area.GetTable(table));
+    }
 
     private static bool MergesCode(in Execution x, StagingArea area) =>
         x.Rules.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
@@ -107,8 +104,8 @@ internal static class StagedDefinitions
     /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
     private static void MergeCode(ref Execution x, StagingArea area)
     {
-        var libraries = TableOf(area, Libraries.All);
-        var (loaded, recent) = (TableOf(area, ScriptTables.Loaded), TableOf(area, ScriptTables.Recent));
+        var libraries = area.GetTable(SystemTables.Libraries);
+        var (loaded, recent) = (area.GetTable(SystemTables.LoadedScripts), area.GetTable(SystemTables.RecentScripts));
 
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
         for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
@@ -119,11 +116,5 @@ internal static class StagedDefinitions
             x.TryLoad(ScriptId.FromBytes(NameTree.At(script)), script.Value);
         for (var script = recent.Elements.First; script.IsFound; script.MoveNext())
             x.CacheScript(ScriptId.FromBytes(NameTree.At(script)), script.Value);
-    }
-
-    private static HashValue TableOf(StagingArea area, ReadOnlySpan<byte> name)
-    {
-        var item = area.Databases.Find(Databases.ScriptDatabase)?.LookupForWrite(name, timestamp: 0).Item;
-        return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, timestamp: 0);
     }
 }

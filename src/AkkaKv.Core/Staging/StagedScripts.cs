@@ -1,7 +1,7 @@
 using System.Text;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -9,46 +9,43 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Staging;
 
 /// <summary>
-/// Stages the hidden database that holds scripts and functions. The script caches are staged as items. A function library is staged with
+/// Stages the system database. The script caches are staged as items. A function library is staged with
 /// the list of its functions, so that it does not have to run again. Below feature level 6 it is loaded from its source.
 /// </summary>
 internal static class StagedScripts
 {
-    /// <summary>The table that an area has once SCRIPT LIMIT was staged. Without it, the commit keeps the store's limit.</summary>
-    public static ReadOnlySpan<byte> LimitIsSet => "limit-is-set"u8;
-
     /// <summary>Gives a new area the store's script limit, and with <paramref name="includesCode"/> its scripts and functions.</summary>
     public static void Inherit(Databases live, Databases staged, bool includesCode, LogIndex index)
     {
-        Copy(ScriptTables.LongLimit);
+        Copy(SystemTables.LongLimit);
         if (!includesCode) return;
-        Copy(ScriptTables.Loaded);
-        Copy(ScriptTables.Recent);
-        Copy(Libraries.All);
-        Copy(Libraries.Functions);
+        Copy(SystemTables.LoadedScripts);
+        Copy(SystemTables.RecentScripts);
+        Copy(SystemTables.Libraries);
+        Copy(SystemTables.Functions);
 
-        void Copy(ReadOnlySpan<byte> name)
+        void Copy(SystemTable table)
         {
-            if (live.Find(Databases.ScriptDatabase)?.LookupForWrite(name, timestamp: 0).Item is not { } item) return;
-            var keyspace = staged.Open(Databases.ScriptDatabase);
-            keyspace.Write(keyspace.LookupForWrite(name, timestamp: 0), item, index, Item.NoExpiry);
+            if (live.Find(Databases.SystemDatabase)?.LookupForWrite(table.Name, timestamp: 0).Item is not { } item) return;
+            var keyspace = staged.Open(Databases.SystemDatabase);
+            keyspace.Write(keyspace.LookupForWrite(table.Name, timestamp: 0), item, index, Item.NoExpiry);
         }
     }
 
     /// <summary>
-    /// Writes the records for an item of the script database. Returns false for a script cache, which is staged as it is.
+    /// Writes the records for an item of the system database. Returns false for a script cache, which is staged as it is.
     /// </summary>
     public static bool TryWrite(Item item, RecordWriter writer)
     {
-        if (ScriptTables.HoldsSources(item.Key)) return false;
-        if (item.Key.SequenceEqual(ScriptTables.LongLimit)) WriteScriptLimit(writer, isLong: true);
-        if (item.Key.SequenceEqual(IndexTable.Name))
+        if (SystemTables.HoldsSources(item.Key)) return false;
+        if (SystemTables.LongLimit.HasName(item.Key)) WriteScriptLimit(writer, isLong: true);
+        if (ModuleTable.Definitions.Table.HasName(item.Key))
         {
             for (var index = ((CollectionItem)item).Elements.First; index.IsFound; index.MoveNext())
                 writer.WriteDefinition(RecordKind.Index, NameTree.At(index), index.Value);
         }
 
-        if (!item.Key.SequenceEqual(Libraries.All)) return true;
+        if (!SystemTables.Libraries.HasName(item.Key)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
             if (writer.Rules.MergesCodeAtCommit)
@@ -70,7 +67,7 @@ internal static class StagedScripts
     {
         if (!Varint.TryReadBytes(ref body, out var name) || !ItemValidator.IsLibrary(name, body)) return "a library is malformed";
         Libraries.Remove(ref staged, Encoding.ASCII.GetString(name));
-        var functions = staged.GetScriptTable(Libraries.Functions);
+        var functions = staged.GetTable(SystemTables.Functions);
         foreach (var function in LibraryRecord.Read(body).Functions)
         {
             var key = Libraries.KeyOf(function.Name);
@@ -88,9 +85,9 @@ internal static class StagedScripts
         writer.Write(0, OperationTable.Get<ScriptLimit>(), limit.Arguments);
     }
 
-    /// <summary>Returns true for the only items that may be staged in the script database.</summary>
+    /// <summary>Returns true for the only items that may be staged in the system database.</summary>
     public static bool IsScriptCache(ItemHeader header, Rules rules) =>
-        ScriptTables.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
+        SystemTables.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
         && (header.Elements <= Limits.ScriptsMax
-            || (rules.HasConfigurableLimits && header.Key.AsSpan().SequenceEqual(ScriptTables.Loaded)));
+            || (rules.HasConfigurableLimits && SystemTables.LoadedScripts.HasName(header.Key)));
 }

@@ -1,6 +1,8 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Staging;
 
@@ -83,6 +85,13 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
 
     public AreaImage ToImage() => new(Id, Mode, Deadline, Offset, Checksum, _items.Open);
 
+    /// <summary>Returns one of the area's own system tables.</summary>
+    public HashValue GetTable(SystemTable table)
+    {
+        var item = databases.Find(Databases.SystemDatabase)?.LookupForWrite(table.Name, timestamp: 0).Item;
+        return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, timestamp: 0);
+    }
+
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {
         x.Budget.ChargeBytes(RecordFormat.RecordCost + record.Length);
@@ -105,7 +114,9 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     {
         using var reply = RecordedReplies.NewSingleReplyWriter();
         scoped var hidden = new Execution(x.Log.ForStaged(databases), reply);
-        var problem = kind == RecordKind.Index ? StagedIndexes.Add(ref hidden, body) : StagedScripts.AddLibrary(ref hidden, body);
+        var problem = kind == RecordKind.Index
+            ? ModuleTable.Definitions.Stage(ref hidden, body)
+            : StagedScripts.AddLibrary(ref hidden, body);
         x.Budget.ChargeBytes(hidden.Budget.Work);
         return problem;
     }

@@ -166,10 +166,8 @@ public sealed partial class KeyValueState : IWholeState
     {
         get
         {
-            var (loaded, recent) =
-                (Find(ScriptTables.Loaded, Databases.ScriptDatabase), Find(ScriptTables.Recent, Databases.ScriptDatabase));
-            var (libraries, functions) =
-                (Find(Libraries.All, Databases.ScriptDatabase), Find(Libraries.Functions, Databases.ScriptDatabase));
+            var (loaded, recent) = (FindTable(SystemTables.LoadedScripts), FindTable(SystemTables.RecentScripts));
+            var (libraries, functions) = (FindTable(SystemTables.Libraries), FindTable(SystemTables.Functions));
             return (
                 (loaded?.ElementCount ?? 0) + (recent?.ElementCount ?? 0), libraries?.ElementCount ?? 0, functions?.ElementCount ?? 0,
                 new[] { loaded, recent, libraries, functions }.Sum(item => item?.Memory.At(Rules) ?? 0));
@@ -386,5 +384,8 @@ public sealed partial class KeyValueState : IWholeState
 
     KeyTable? IWholeState.TableOf(int database) => TableOf(database);
 
-    Item? IWholeState.FindScriptTable(ReadOnlySpan<byte> name) => Find(name, Databases.ScriptDatabase);
+    Item? IWholeState.FindTable(SystemTable table) => FindTable(table);
+
+    /// <inheritdoc cref="IWholeState.FindTable"/>
+    internal Item? FindTable(SystemTable table) => Find(table.Name, Databases.SystemDatabase);
 }

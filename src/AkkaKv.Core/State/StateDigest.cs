@@ -89,8 +89,8 @@ internal sealed class StateDigest
 
         var database = _databases.AsSpan().CommonPrefixLength(other._databases);
         return database == _databases.Length ? null
-            : database < Databases.ScriptDatabase ? $"keys of database {database}"
-            : database == Databases.ScriptDatabase ? "scripts and functions"
+            : database < Databases.SystemDatabase ? $"keys of database {database}"
+            : database == Databases.SystemDatabase ? "scripts and functions"
             : "staged data";
     }
 

@@ -39,7 +39,7 @@ internal static class BackupFile
             SnapshotReader? reader = null;
             return reader = new SnapshotReader(loadsItems: false, onItem is null ? null : (database, item) =>
             {
-                if (part == 0 || database != Databases.ScriptDatabase)
+                if (part == 0 || database != Databases.SystemDatabase)
                     onItem(database, item, reader!.Timestamp);
             });
         }

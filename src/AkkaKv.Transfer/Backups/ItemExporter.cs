@@ -14,12 +14,12 @@ internal sealed class ItemExporter(CommandWriter writer)
     /// <summary>The number of keys written so far.</summary>
     public long Keys { get; private set; }
 
-    /// <param name="database">The item's database, or <see cref="Databases.ScriptDatabase"/>.</param>
+    /// <param name="database">The item's database, or <see cref="Databases.SystemDatabase"/>.</param>
     /// <param name="item">The item.</param>
     /// <param name="now">The time of the backup in Unix milliseconds. Keys and fields that had expired by then are omitted.</param>
     public void Write(int database, Item item, long now)
     {
-        if (database == Databases.ScriptDatabase)
+        if (database == Databases.SystemDatabase)
         {
             WriteScripts(item);
             return;
@@ -65,21 +65,21 @@ internal sealed class ItemExporter(CommandWriter writer)
         }
     }
 
-    /// <summary>The other items of the script database are an index of the libraries, the EVAL cache and a setting.</summary>
+    /// <summary>The other items of the system database are an index of the libraries, the EVAL cache and a setting.</summary>
     private void WriteScripts(Item item)
     {
         if (item is not CollectionItem { Elements: var sources })
             return;
-        if (item.Key.SequenceEqual(Libraries.All))
+        if (SystemTables.Libraries.HasName(item.Key))
         {
             for (var library = sources.First; library.IsFound; library.MoveNext())
                 writer.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(LibraryRecord.Read(library.Value).Source).End();
         }
-        else if (item.Key.SequenceEqual(IndexTable.Name))
+        else if (IndexTable.Table.HasName(item.Key))
         {
             WriteIndexes(sources);
         }
-        else if (item.Key.SequenceEqual(ScriptTables.Loaded))
+        else if (SystemTables.LoadedScripts.HasName(item.Key))
         {
             for (var script = sources.First; script.IsFound; script.MoveNext())
                 writer.Add("SCRIPT"u8).Add("LOAD"u8).Add(script.Value).End();

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
@@ -81,7 +80,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         var progress = new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length);
         var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
         {
-            if (database == Databases.ScriptDatabase)
+            if (database == Databases.SystemDatabase)
                 _scriptBytes += item.MemoryBytes;
             else
                 _slotBytes[HashSlot.Of(item.Key)] += item.MemoryBytes;
@@ -140,10 +139,10 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         {
             return BackupFile.ReadItems(file, content, (database, item, _) =>
             {
-                if (database == Databases.ScriptDatabase && !includesCode)
+                if (database == Databases.SystemDatabase && !includesCode)
                     return;
-                _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptTables.LongLimit);
-                if (database == Databases.ScriptDatabase && item.Key.SequenceEqual(IndexTable.Name) && staging.IndexProblem is { } problem)
+                _hasLongLimit |= database == Databases.SystemDatabase && SystemTables.LongLimit.HasName(item.Key);
+                if (database == Databases.SystemDatabase && IndexTable.Table.HasName(item.Key) && staging.IndexProblem is { } problem)
                     ReportLeftOut((CollectionItem)item, problem);
                 else
                     staging.Add(database, item);

@@ -56,7 +56,7 @@ internal sealed class ShardFilling(BackupLocation source, ShardClient store, Tex
         var progress = new ProgressReporter(output, activity, ProgressReporter.Bytes, _content.Length);
         return BackupFile.ReadItems(source.Path, _content, (database, item, _) =>
         {
-            if (database != Databases.ScriptDatabase && slots.Contains(HashSlot.Of(item.Key)))
+            if (database != Databases.SystemDatabase && slots.Contains(HashSlot.Of(item.Key)))
                 onItem(database, item);
         }, progress);
     }

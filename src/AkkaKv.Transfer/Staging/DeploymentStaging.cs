@@ -49,7 +49,7 @@ internal sealed class DeploymentStaging : IDisposable
 
     /// <summary>Stages a key in its shard. Definitions go to shard 0, which passes them on after its commit (rule S6).</summary>
     public void Add(int database, Item item) =>
-        InShard(database == Databases.ScriptDatabase ? 0 : _distributor.ShardOf(item.Key), shard => _areas[shard].Add(database, item));
+        InShard(database == Databases.SystemDatabase ? 0 : _distributor.ShardOf(item.Key), shard => _areas[shard].Add(database, item));
 
     /// <inheritdoc cref="StagingClient.Execute"/>
     public void Execute(int database, ReadOnlyMemory<byte>[] command)

@@ -59,7 +59,7 @@ public sealed class StagedDefinitionTests
         Assert.Equal("0", TestRestore.Of(_source.State).RunOn(_store));
 
         Assert.Equal(RandomHistory.CodeOf(_source.State), RandomHistory.CodeOf(_store.State));
-        Assert.Null(_store.State.Find(StagedScripts.LimitIsSet, Databases.ScriptDatabase));
+        Assert.Null(_store.State.FindTable(SystemTables.LimitIsStaged));
     }
 
     [Fact]

@@ -121,7 +121,7 @@ public sealed class StagedIndexTests
     private static void Run(TestLog log, params string[] commands) =>
         Assert.All(commands, command => Assert.Matches("^(OK|\\d+)$", log.Do(command.Split(' '))));
 
-    private static CollectionItem TableOf(TestLog log) => (CollectionItem)log.State.Find(IndexTable.Name, Databases.ScriptDatabase)!;
+    private static CollectionItem TableOf(TestLog log) => (CollectionItem)log.State.FindTable(IndexTable.Table)!;
 
     private string CountIn(string index) => _store.Do("EVAL", "return redis.call('FT.SEARCH', ARGV[1], '*')[1]", "0", index);
 }

@@ -53,7 +53,7 @@ public sealed class BackupSeriesTests : IDisposable
     {
         var series = SeriesOf(1, 2);
 
-        series.Prune(series.At(Time(2)), ContentOf(SampleBackup.Of(Store, database: Databases.ScriptDatabase)), keep: 1, TextWriter.Null);
+        series.Prune(series.At(Time(2)), ContentOf(SampleBackup.Of(Store, database: Databases.SystemDatabase)), keep: 1, TextWriter.Null);
 
         Assert.Equal(2, _s3.Objects.Count);
     }

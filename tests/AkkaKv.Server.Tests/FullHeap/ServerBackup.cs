@@ -51,9 +51,9 @@ internal sealed class ServerBackup
     /// <summary>Servers log the progress of indexing at any time, so only the definitions of indexes are compared.</summary>
     private void Add(int database, Item item)
     {
-        var isSystem = database == Databases.ScriptDatabase;
-        if (isSystem && item.Key.SequenceEqual(IndexTable.Name)) AddIndexes(((CollectionItem)item).Elements);
-        else if (!isSystem || !item.Key.SequenceEqual(IndexDebt.Name)) _digest.AddItems(database, [item]);
+        var isSystem = database == Databases.SystemDatabase;
+        if (isSystem && IndexTable.Table.HasName(item.Key)) AddIndexes(((CollectionItem)item).Elements);
+        else if (!isSystem || !IndexDebt.Table.HasName(item.Key)) _digest.AddItems(database, [item]);
     }
 
     private void AddIndexes(Tree table)
@@ -61,7 +61,7 @@ internal sealed class ServerBackup
         for (var cursor = table.First; cursor.IsFound; cursor.MoveNext())
         {
             var entry = new IndexEntry(cursor.Value);
-            _digest.AddItem(Databases.ScriptDatabase, StateDigest.Append(0, cursor.Key, entry.Shared));
+            _digest.AddItem(Databases.SystemDatabase, StateDigest.Append(0, cursor.Key, entry.Shared));
             if (entry is { IsAlias: false, IsBuilding: false }) BuiltIndexes.Add(Encoding.Latin1.GetString(NameTree.At(cursor)));
         }
     }

@@ -114,8 +114,8 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     private RespValue Run(ReadSet opened, in ReadEnvironment environment)
     {
         using var reply = new ReplyWriter();
-        var field = _query.IsNearest && !opened.Index!.IsReleased ? opened.Index.Content?.Definition.FindField("vector"u8) : null;
-        var graph = field is null ? null : workload.Graphs.Of(Server)!.Find(field)?.Version;
+        var field = _query.IsNearest && !opened.Index!.IsReleased ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
+        var graph = field is null ? null : workload.Graphs.Of(Server).Find(field)?.Version;
         workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
         Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
         return Parse(reply);

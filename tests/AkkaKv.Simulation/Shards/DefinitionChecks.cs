@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -13,8 +12,8 @@ namespace AkkaKv.Simulation.Shards;
 /// </summary>
 internal sealed class DefinitionChecks
 {
-    private static readonly byte[][] Tables =
-        [[.. ScriptTables.Loaded], [.. ScriptTables.LongLimit], [.. Libraries.All], [.. Libraries.Functions]];
+    private static readonly SystemTable[] Tables =
+        [SystemTables.LoadedScripts, SystemTables.LongLimit, SystemTables.Libraries, SystemTables.Functions];
 
     private readonly Dictionary<long, string> _versions = [];
 
@@ -27,7 +26,7 @@ internal sealed class DefinitionChecks
     /// <summary>Returns true if a shard has the version of shard 0, and no script that shard 0 lacks.</summary>
     public static bool HasConverged(KeyValueState state, ShardState first) =>
         state.Shard!.Definitions.Version == first.Definitions.Version
-        && state.Peek(DefinitionTables.Unshared, Databases.ScriptDatabase) is null;
+        && state.Peek(SystemTables.UnsharedScripts.Name, Databases.SystemDatabase) is null;
 
     /// <summary>Checks the committed state of a shard after its <see cref="ShardState"/> has changed.</summary>
     public void OnChanged(KeyValueState state, ShardState? before)
@@ -47,15 +46,15 @@ internal sealed class DefinitionChecks
     private static string Describe(KeyValueState state)
     {
         var text = new StringBuilder(state.Users?.ToString());
-        foreach (var name in Tables)
+        foreach (var table in Tables)
         {
             text.Append('|');
-            var elements = (state.Peek(name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+            var elements = (state.Peek(table.Name, Databases.SystemDatabase) as CollectionItem)?.Elements ?? default;
             for (var cursor = elements.First; cursor.IsFound; cursor.MoveNext())
                 text.Append(Convert.ToHexString(cursor.Key)).Append(Encoding.Latin1.GetString(cursor.Value)).Append(',');
         }
 
-        var indexes = (state.Peek(IndexTable.Name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+        var indexes = (state.Peek(IndexTable.Table.Name, Databases.SystemDatabase) as CollectionItem)?.Elements ?? default;
         for (var cursor = indexes.First; cursor.IsFound; cursor.MoveNext())
             text.Append('|').Append(Convert.ToHexString([.. cursor.Key, .. new IndexEntry(cursor.Value).Shared]));
         return text.ToString();

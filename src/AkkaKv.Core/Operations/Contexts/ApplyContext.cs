@@ -101,7 +101,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
 
     public KeyTable? TableOf(int database) => databases.Find(database)?.Table;
 
-    public Item? FindScriptTable(ReadOnlySpan<byte> name) => databases.Open(Databases.ScriptDatabase).LookupForWrite(name, Timestamp).Item;
+    public Item? FindTable(SystemTable table) => databases.Open(Databases.SystemDatabase).LookupForWrite(table.Name, Timestamp).Item;
 
     /// <summary>Creates the context for a command in the hidden databases of a staging area, which has nothing but them.</summary>
     public ApplyContext ForStaged(Databases staged) => new(staged, sessions, new StateParts(staged))

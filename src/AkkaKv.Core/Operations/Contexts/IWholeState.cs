@@ -24,6 +24,6 @@ internal interface IWholeState
     /// <summary>Returns the keys of a database; null if it has not been created. Database 0 always exists.</summary>
     KeyTable? TableOf(int database);
 
-    /// <summary>Returns one of the hashes of <see cref="Scripts.ScriptTables"/>; null if it is empty.</summary>
-    Item? FindScriptTable(ReadOnlySpan<byte> name);
+    /// <summary>Returns the item of a table; null if it is empty.</summary>
+    Item? FindTable(SystemTable table);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -17,14 +18,14 @@ internal abstract class FunctionCall(int code, string name, string summary, Comm
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
         var name = Encoding.UTF8.GetString(x[1]);
-        var owner = x.GetScriptTable(Libraries.Functions).Find(Libraries.KeyOf(name));
+        var owner = x.GetTable(SystemTables.Functions).Find(Libraries.KeyOf(name));
         if (!owner.IsFound)
         {
             x.Reply.Error("ERR Function not found");
             return;
         }
 
-        var library = LibraryRecord.Read(x.GetScriptTable(Libraries.All).Find(owner.Value).Value);
+        var library = LibraryRecord.Read(x.GetTable(SystemTables.Libraries).Find(owner.Value).Value);
         if (engine.Compiled.Open(ref x, library.Source, isLibrary: true) is { } compiled)
             engine.Run(ref x, compiled, name, Is(CommandFlags.ReadOnly));
     }

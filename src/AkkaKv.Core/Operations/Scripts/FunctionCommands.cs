@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -63,7 +64,7 @@ internal sealed class FunctionList() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = Options.Read(x.Arguments, x.Rules);
-        var libraries = x.GetScriptTable(Libraries.All).Elements;
+        var libraries = x.GetTable(SystemTables.Libraries).Elements;
         var count = 0;
         for (var cursor = libraries.First; cursor.IsFound; cursor.MoveNext())
             if (options.Pattern == 0 || x.Matches(x[options.Pattern], NameTree.At(cursor))) count++;
@@ -140,9 +141,9 @@ internal sealed class FunctionStats() : Operation(
         x.Reply.Bulk("LUA"u8);
         x.Reply.Map(2);
         x.Reply.Bulk("libraries_count"u8);
-        x.Reply.Integer(x.GetScriptTable(Libraries.All).Count);
+        x.Reply.Integer(x.GetTable(SystemTables.Libraries).Count);
         x.Reply.Bulk("functions_count"u8);
-        x.Reply.Integer(x.GetScriptTable(Libraries.Functions).Count);
+        x.Reply.Integer(x.GetTable(SystemTables.Functions).Count);
     }
 }
 
@@ -154,7 +155,7 @@ internal sealed class FunctionDump() : Operation(
     internal override void Run(ref Execution x)
     {
         var dump = new DumpWriter();
-        for (var cursor = x.GetScriptTable(Libraries.All).Elements.First; cursor.IsFound && !x.Budget.WouldExceed(dump.Length);
+        for (var cursor = x.GetTable(SystemTables.Libraries).Elements.First; cursor.IsFound && !x.Budget.WouldExceed(dump.Length);
             cursor.MoveNext())
         {
             // The payload is in a buffer that doubles.

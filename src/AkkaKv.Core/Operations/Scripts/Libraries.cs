@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -7,12 +8,6 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>Adds and removes function libraries.</summary>
 internal static class Libraries
 {
-    /// <summary>The hash that maps library names to <see cref="LibraryRecord"/>s.</summary>
-    public static ReadOnlySpan<byte> All => "libraries"u8;
-
-    /// <summary>The hash that maps lower-case function names to library names.</summary>
-    public static ReadOnlySpan<byte> Functions => "functions"u8;
-
     /// <summary>Returns the field under which a function is stored.</summary>
     public static byte[] KeyOf(string name) => Encoding.ASCII.GetBytes(name.ToLowerInvariant());
 
@@ -23,7 +18,7 @@ internal static class Libraries
     {
         if (x.Log.Databases.Scripts.Compiled.Open(ref x, source, isLibrary: true) is not { } compiled) return null;
         var name = compiled.Shebang.Library!;
-        var existing = x.GetScriptTable(All).Find(Encoding.ASCII.GetBytes(name));
+        var existing = x.GetTable(SystemTables.Libraries).Find(Encoding.ASCII.GetBytes(name));
         var exists = existing.IsFound;
 
         // Cluster clients send the same library to every shard, and each passes it on to shard 0.
@@ -35,9 +30,9 @@ internal static class Libraries
         }
 
         if (x.Log.Databases.Scripts.FunctionsOf(ref x, compiled) is not { } functions) return null;
-        var (before, owners) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
+        var (before, owners) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
         if (exists) Remove(ref x, name);
-        var (libraries, known) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
+        var (libraries, known) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
         var record = LibraryRecord.Write(compiled.Id, functions, source);
         var error = x.MayStoreScript(libraries, record.Length)
             ? null
@@ -49,8 +44,8 @@ internal static class Libraries
         }
 
         x.Budget.ChargeBytes(record.Length + (functions.Count * Limits.ElementWriteBytes));
-        x.SetScriptTable(All, error is null ? libraries.Put(Encoding.ASCII.GetBytes(name), record) : before);
-        x.SetScriptTable(Functions, error is null ? known : owners);
+        x.SetTable(SystemTables.Libraries, error is null ? libraries.Put(Encoding.ASCII.GetBytes(name), record) : before);
+        x.SetTable(SystemTables.Functions, error is null ? known : owners);
         if (error is null) return name;
         x.Reply.Error(error);
         return null;
@@ -60,14 +55,14 @@ internal static class Libraries
     public static void Add(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> record)
     {
         foreach (var function in LibraryRecord.Read(record).Functions)
-            x.SetScriptTable(Functions, x.GetScriptTable(Functions).Put(KeyOf(function.Name), name));
-        x.SetScriptTable(All, x.GetScriptTable(All).Put(name, record));
+            x.SetTable(SystemTables.Functions, x.GetTable(SystemTables.Functions).Put(KeyOf(function.Name), name));
+        x.SetTable(SystemTables.Libraries, x.GetTable(SystemTables.Libraries).Put(name, record));
     }
 
     /// <summary>Removes a library and its functions. Returns false if it does not exist.</summary>
     public static bool Remove(ref Execution x, string name)
     {
-        var (libraries, functions) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
+        var (libraries, functions) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
         var cursor = libraries.Find(Encoding.UTF8.GetBytes(name));
         if (!cursor.IsFound) return false;
         foreach (var function in LibraryRecord.Read(cursor.Value).Functions)
@@ -76,14 +71,14 @@ internal static class Libraries
             functions = functions.Remove(KeyOf(function.Name));
         }
 
-        x.SetScriptTable(Functions, functions);
-        x.SetScriptTable(All, new HashValue(cursor.Remove(), default, x.Now));
+        x.SetTable(SystemTables.Functions, functions);
+        x.SetTable(SystemTables.Libraries, new HashValue(cursor.Remove(), default, x.Now));
         return true;
     }
 
     public static void Clear(ref Execution x)
     {
-        x.SetScriptTable(All, default);
-        x.SetScriptTable(Functions, default);
+        x.SetTable(SystemTables.Libraries, default);
+        x.SetTable(SystemTables.Functions, default);
     }
 }

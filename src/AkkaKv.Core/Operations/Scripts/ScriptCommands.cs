@@ -1,6 +1,6 @@
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
@@ -54,8 +54,8 @@ internal sealed class ScriptFlush() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryBeginDefinitionChange(flushesScripts: true)) return;
-        x.SetScriptTable(ScriptTables.Loaded, default);
-        x.SetScriptTable(ScriptTables.Recent, default);
+        x.SetTable(SystemTables.LoadedScripts, default);
+        x.SetTable(SystemTables.RecentScripts, default);
         x.Reply.Ok();
     }
 }
@@ -72,10 +72,10 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.GetScriptTable(ScriptTables.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
+        x.GetTable(SystemTables.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
 
     public static void Set(ref Execution x, bool isLong) =>
-        x.SetScriptTable(ScriptTables.LongLimit, isLong ? default(HashValue).Put([], []) : default);
+        x.SetTable(SystemTables.LongLimit, isLong ? default(HashValue).Put([], []) : default);
 
     protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;
@@ -85,7 +85,7 @@ internal sealed class ScriptLimit() : Operation(
         if (x.Count == 3 && !x.TryBeginDefinitionChange()) return;
         if (x.Count == 3) Set(ref x, x.Arguments.Is(2, "LONG"u8));
         if (x.Count == 3 && x.Log.IsStaged && x.Rules.MergesCodeAtCommit)
-            x.SetScriptTable(StagedScripts.LimitIsSet, default(HashValue).Put([], []));
+            x.SetTable(SystemTables.LimitIsStaged, default(HashValue).Put([], []));
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }
 }

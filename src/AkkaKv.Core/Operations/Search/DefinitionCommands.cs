@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
@@ -9,10 +10,12 @@ namespace AkkaKv.Core.Operations.Search;
 
 /// <summary>A command that changes the <see cref="IndexTable"/>.</summary>
 internal abstract class DefinitionCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys = default)
-    : SearchCommand(code, line, summary, CommandFlags.Write | flags, keys)
+    : SearchCommand(code, line, summary, CommandFlags.Write | flags, keys), IDefinitionChange
 {
     /// <summary>The cost of decoding or encoding one byte of a definition, in elements.</summary>
     private const int CodingCost = 2;
+
+    public bool Creates => this is FtCreate;
 
     /// <summary>Encodes a definition. Returns the error if it is too large to be stored; otherwise null.</summary>
     public static string? Encode(IndexDefinition definition, WorkBudget budget, out byte[] encoded)

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Search;
 
@@ -33,7 +34,7 @@ internal sealed class IndexState() : Operation(
 
             // Charging for the whole table, as a client's change is, would let thousands of these displace all writes.
             x.Budget.ChargeBytes(cursor.Value.Length);
-            x.SetScriptTable(IndexTable.Name, table.Put(x[1], IndexEntry.OfIndex(entry.Content, buildingSince, kept)));
+            x.SetTable(IndexTable.Table, table.Put(x[1], IndexEntry.OfIndex(entry.Content, buildingSince, kept)));
         }
 
         x.Reply.Ok();
@@ -58,7 +59,7 @@ internal sealed class IndexSettled() : Operation(
     internal override void Run(ref Execution x)
     {
         if (x.Log.Databases.Indexes.Debt is { Owed: > 0 } debt && debt.Since.Value == x.Integer(1))
-            x.SetScriptTable(IndexDebt.Name, (debt with { Settled = Math.Max(debt.Settled, x.Integer(2)) }).Table);
+            x.SetTable(IndexDebt.Table, (debt with { Settled = Math.Max(debt.Settled, x.Integer(2)) }).Content);
         x.Reply.Ok();
     }
 }

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Modules;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
@@ -8,7 +8,7 @@ internal sealed class FlushAll() : FlushOperation(56, "FLUSHALL [ASYNC|SYNC]", "
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Log.Databases.Clear());
-        x.FlushIndexes();
+        ModuleTable.Definitions.OnFlushed(ref x);
         x.Log.Databases.NotifyAll();
         x.Reply.Ok();
     }
@@ -19,7 +19,7 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Keyspace.Clear());
-        if (x.Database == 0) x.FlushIndexes();
+        if (x.Database == 0) ModuleTable.Definitions.OnFlushed(ref x);
         x.Log.Databases.Notifier.AddAll(x.Database);
         x.Reply.Ok();
     }
@@ -49,7 +49,7 @@ internal sealed class SwapDb() : Operation(
     {
         var (databases, one, other) = (x.Log.Databases, (int)x.Integer(1), (int)x.Integer(2));
         databases.Swap(one, other);
-        if ((one == 0) != (other == 0)) x.RebuildIndexes();
+        if ((one == 0) != (other == 0)) ModuleTable.Definitions.OnSwapped(ref x);
         databases.Notifier.AddAll(one);
         databases.Notifier.AddAll(other);
         x.Reply.Ok();

@@ -1,8 +1,9 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Sharding;
@@ -55,10 +56,10 @@ internal sealed class ShardOffer() : ShardOperation(
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
-        var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered) : default;
+        var offered = version == held.Offered ? x.GetTable(SystemTables.OfferedParts) : default;
         foreach (var part in parts) offered = offered.Put(part.Key, part.Value.Span);
         x.Budget.ChargeBytes((long)parts.Count * Limits.ElementWriteBytes);
-        x.SetScriptTable(DefinitionTables.Offered, offered);
+        x.SetTable(SystemTables.OfferedParts, offered);
         x.Log.Shard = shard with { Definitions = held with { Offered = version } };
         return null;
     }
@@ -85,7 +86,7 @@ internal sealed class ShardDefine() : ShardOperation(
         if (version <= held.Version) return null;
         if (version < held.Offered || (basis != 0 && basis != held.Version)) return Superseded;
 
-        var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered).Elements : default;
+        var offered = version == held.Offered ? x.GetTable(SystemTables.OfferedParts).Elements : default;
         if (!x.Log.IsOffThread && (offered.Count > InlinePartsMax || offered.Bytes > InlineBytesMax))
         {
             x.Budget.RefuseAsTooLarge();
@@ -95,13 +96,13 @@ internal sealed class ShardDefine() : ShardOperation(
         if (basis == 0)
         {
             Libraries.Clear(ref x);
-            x.SetScriptTable(ScriptTables.Loaded, default);
+            x.SetTable(SystemTables.LoadedScripts, default);
         }
 
         if (flushedAt != held.FlushedAt)
         {
-            x.SetScriptTable(ScriptTables.Recent, default);
-            x.SetScriptTable(DefinitionTables.Unshared, default);
+            x.SetTable(SystemTables.RecentScripts, default);
+            x.SetTable(SystemTables.UnsharedScripts, default);
         }
 
         var parts = new List<DefinitionPart>();
@@ -112,9 +113,9 @@ internal sealed class ShardDefine() : ShardOperation(
         foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
             Libraries.Remove(ref x, Encoding.UTF8.GetString(part.Name.Span));
         foreach (var part in parts) Apply(ref x, part);
-        ApplyIndexes(ref x, parts, isComplete: basis == 0);
+        ModuleTable.Definitions.Receive(ref x, parts, isComplete: basis == 0);
         x.Budget.ChargeBytes(offered.Bytes);
-        x.SetScriptTable(DefinitionTables.Offered, default);
+        x.SetTable(SystemTables.OfferedParts, default);
         x.Log.Shard = shard with { Definitions = held with { Version = version, FlushedAt = flushedAt } };
 
         // The successor of shard 0 has now received the definitions of one shard, and sends them to all.
@@ -128,11 +129,11 @@ internal sealed class ShardDefine() : ShardOperation(
         switch (part.Kind)
         {
             case DefinitionKind.Script:
-                x.SetScriptTable(ScriptTables.Loaded, x.GetScriptTable(ScriptTables.Loaded).Put(name, part.Value.Span));
-                RemoveScript(ref x, DefinitionTables.Unshared, name);
+                x.SetTable(SystemTables.LoadedScripts, x.GetTable(SystemTables.LoadedScripts).Put(name, part.Value.Span));
+                RemoveScript(ref x, SystemTables.UnsharedScripts, name);
                 break;
             case DefinitionKind.ScriptRemoval:
-                RemoveScript(ref x, ScriptTables.Loaded, name);
+                RemoveScript(ref x, SystemTables.LoadedScripts, name);
                 break;
             case DefinitionKind.Library:
                 Libraries.Add(ref x, name, part.Value.Span);
@@ -146,29 +147,9 @@ internal sealed class ShardDefine() : ShardOperation(
         }
     }
 
-    /// <summary>An index that stays as it is keeps its entry, and so is not built again.</summary>
-    /// <param name="isComplete">True if the parts list all indexes.</param>
-    private static void ApplyIndexes(ref Execution x, List<DefinitionPart> parts, bool isComplete)
+    private static void RemoveScript(ref Execution x, SystemTable table, scoped ReadOnlySpan<byte> name)
     {
-        var old = x.GetIndexes();
-        var changes = parts.FindAll(static part => part.Kind is DefinitionKind.Index or DefinitionKind.IndexRemoval);
-        if (changes.Count == 0 && (!isComplete || old.IsEmpty)) return;
-        var table = isComplete ? default : old;
-        foreach (var (kind, name, value) in changes)
-        {
-            var own = old.Find(name.Span);
-            var entry = value.Span;
-            if (kind == DefinitionKind.IndexRemoval) table = table.Find(name.Span).IsFound ? table.Remove(name.Span) : table;
-            else if (own.IsFound && new IndexEntry(own.Value).DefinesSame(new IndexEntry(entry))) table = table.Put(name.Span, own.Value);
-            else table = table.Put(name.Span, new IndexEntry(entry) is { IsAlias: false } index ? x.NewIndexEntry(index.Content) : entry);
-        }
-
-        x.SetIndexes(table);
-    }
-
-    private static void RemoveScript(ref Execution x, ReadOnlySpan<byte> table, scoped ReadOnlySpan<byte> name)
-    {
-        if (x.GetScriptTable(table) is var scripts && scripts.Find(name).IsFound) x.SetScriptTable(table, scripts.Remove(name));
+        if (x.GetTable(table) is var scripts && scripts.Find(name).IsFound) x.SetTable(table, scripts.Remove(name));
     }
 }
 
@@ -186,14 +167,14 @@ internal sealed class ShardShare() : ShardOperation(
     }
 }
 
-/// <summary>The data is the value for <see cref="DefinitionTables.Configured"/>.</summary>
+/// <summary>The data is the value for <see cref="SystemTables.ConfiguredUsers"/>.</summary>
 internal sealed class ShardConfigure() : ShardOperation(
     495, "CONFIGURE data", "Logs the users in the configuration of shard 0.", CommandFlags.Composed)
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Rules) is null) return "ERR invalid users";
-        x.SetScriptTable(DefinitionTables.Configured, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
+        x.SetTable(SystemTables.ConfiguredUsers, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
         x.RaiseDefinitionVersion();
         return null;
     }

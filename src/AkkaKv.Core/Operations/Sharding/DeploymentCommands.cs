@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Sharding;
@@ -41,7 +41,7 @@ internal sealed class ShardDissolve() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         if (!IsPossible(shard)) return "TRYAGAIN the deployment has other shards";
-        x.SetScriptTable(DefinitionTables.Configured, default);
+        x.SetTable(SystemTables.ConfiguredUsers, default);
         x.Log.Shard = null;
         return null;
     }

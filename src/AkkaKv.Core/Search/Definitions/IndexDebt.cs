@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -7,7 +6,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// The indexing that heavy writes may have left behind, as an <see cref="IndexingWeight"/> (rule R34). Writes do not wait for it, but a
-/// query in the log must, and so pays for it. It is one of the <see cref="ScriptTables"/>, which exists only while any is owed.
+/// query in the log must, and so pays for it. It is stored in a <see cref="SystemTable"/>, which exists only while any is owed.
 /// </summary>
 /// <param name="Since">The entry that began the debt. It tells one debt from the next, whose total starts at 0 again.</param>
 /// <param name="Total">The sum of all that has been added since.</param>
@@ -19,12 +18,12 @@ internal readonly record struct IndexDebt(LogIndex Since, long Total, long Settl
 
     private const int Bytes = 3 * sizeof(long);
 
-    public static ReadOnlySpan<byte> Name => "index-debt"u8;
+    public static SystemTable Table { get; } = new("index-debt", KeptByRestore.Never);
 
     public long Owed => Total - Settled;
 
     /// <summary>The contents of the table.</summary>
-    public HashValue Table
+    public HashValue Content
     {
         get
         {

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -18,7 +17,7 @@ internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex Buildi
 /// </summary>
 internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, IndexMaintainer maintainer)
 {
-    private readonly ScriptTableReference _definitions = new(databases, IndexTable.Name);
+    private readonly SystemTableReference _definitions = new(databases, IndexTable.Table);
 
     /// <summary>The indexes of each name. Within an entry there may be several, so that a rollback needs no new build.</summary>
     private readonly Dictionary<byte[], List<LiveIndex>>.AlternateLookup<ReadOnlySpan<byte>> _live = comparer.NewMap<List<LiveIndex>>();

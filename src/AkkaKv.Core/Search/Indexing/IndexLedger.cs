@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -20,7 +19,7 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>A query that may run on the replica's thread gets the allowance divided by this number.</summary>
     private const int OnThreadDivisor = 16;
 
-    private readonly ScriptTableReference _debt = new(databases, IndexDebt.Name);
+    private readonly SystemTableReference _debt = new(databases, IndexDebt.Table);
 
     /// <summary>The memory that each queried index had; null if it was too large.</summary>
     private readonly Dictionary<LiveIndex, long?> _queried = [];

@@ -1,6 +1,5 @@
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.State;
 
@@ -179,7 +178,7 @@ internal sealed class IndexMaintainer : DerivedState
     public override void EndCommands(Entry entry)
     {
         if (Ledger.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
-            _databases.StoreScriptTable(IndexDebt.Name, Debt.Add(weight, entry.Index).Table, entry.Index, entry.Timestamp);
+            _databases.StoreTable(IndexDebt.Table, Debt.Add(weight, entry.Index).Content, entry.Index, entry.Timestamp);
     }
 
     public override void EndEntry(bool mayBuild)

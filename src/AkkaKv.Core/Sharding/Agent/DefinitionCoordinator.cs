@@ -1,7 +1,7 @@
 using System.Text;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Resp;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
@@ -79,13 +79,14 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
 
     private static RespValue Error(string text) => new(RespKind.Error, Encoding.UTF8.GetBytes(text), 0, []);
 
-    private static string LevelError(int shard) => $"ERR search indexes need feature level 6; upgrade all servers of shard {shard}";
+    private static string LevelError(int shard) =>
+        $"ERR {ModuleTable.Definitions.Noun} need feature level 6; upgrade all servers of shard {shard}";
 
     private IEnumerable<Suspension> Change(OwnedRequest request, Action<RespValue?> onDone)
     {
         // A call without a reply may still take effect. Only a change that was never sent is known to have none.
         var indexChange = DefinitionChanges.FindIndexChange(OperationTable.Find(request.Arguments), request.Arguments);
-        var createsIndex = indexChange is FtCreate;
+        var createsIndex = indexChange is { Creates: true };
         yield return Call(0, createsIndex ? Request<ShardRecipients>() : Request<ShardVersion>(), _now + timeout, out var probe);
         var refusals = new SortedList<int, string>();
         if (probe.Reply is null) refusals[0] = NotExecutedError;

@@ -1,9 +1,10 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
@@ -13,16 +14,16 @@ internal static class DefinitionChanges
 {
     /// <summary>Returns true if a request changes definitions, and so belongs into the log of shard 0.</summary>
     public static bool IsChange(CommandSpec command, RequestArguments arguments) =>
-        command is DefinitionCommand or UsersOperation or FunctionLoad or FunctionDelete or FunctionFlush or FunctionRestore or ScriptLoad
+        command is IDefinitionChange or UsersOperation or FunctionLoad or FunctionDelete or FunctionFlush or FunctionRestore or ScriptLoad
             or ScriptFlush
         || (command is ScriptLimit && arguments.Count > 2);
 
     /// <summary>Returns the change of an index that a request for shard 0 contains; null if it has none.</summary>
-    public static DefinitionCommand? FindIndexChange(Operation? operation, RequestArguments arguments) =>
-        (operation is ScriptInContext ? ScriptEnvelope.ScriptIn(arguments).Operation : operation) as DefinitionCommand;
+    public static IDefinitionChange? FindIndexChange(Operation? operation, RequestArguments arguments) =>
+        (operation is ScriptInContext ? ScriptEnvelope.ScriptIn(arguments).Operation : operation) as IDefinitionChange;
 
     /// <summary>Returns the request that lets shard 0 check a user's permissions for the index that a command changes.</summary>
-    public static OwnedRequest AsUser(DefinitionCommand command, RequestArguments arguments, User user)
+    public static OwnedRequest AsUser(Operation command, RequestArguments arguments, User user)
     {
         var inner = new OperationWriter();
         inner.Write(command, arguments, Limits.ValueBytesMax);
@@ -68,16 +69,16 @@ internal static class DefinitionChanges
     /// <summary>Stores a script from SCRIPT LOAD at a shard other than shard 0, whose agent then sends it there.</summary>
     public static void LoadUnshared(this ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> source)
     {
-        var (shard, unshared) = (x.Log.Shard!, x.GetScriptTable(DefinitionTables.Unshared));
+        var (shard, unshared) = (x.Log.Shard!, x.GetTable(SystemTables.UnsharedScripts));
         if (unshared.Find(name).IsFound) return;
-        x.SetScriptTable(DefinitionTables.Unshared, unshared.Put(name, source));
+        x.SetTable(SystemTables.UnsharedScripts, unshared.Put(name, source));
         x.Budget.ChargeBytes(source.Length);
         x.Log.Shard = shard with { Definitions = shard.Definitions with { LocalLoads = shard.Definitions.LocalLoads + 1 } };
     }
 
-    /// <summary>Returns the users of <see cref="DefinitionTables.Configured"/>; null if there are none.</summary>
+    /// <summary>Returns the users of <see cref="SystemTables.ConfiguredUsers"/>; null if there are none.</summary>
     public static UserList? FindConfiguredUsers(this in Execution x) =>
-        x.Log.Shard is not null && x.GetScriptTable(DefinitionTables.Configured).Find([]) is { IsFound: true } cursor
+        x.Log.Shard is not null && x.GetTable(SystemTables.ConfiguredUsers).Find([]) is { IsFound: true } cursor
             ? UserArgument.DecodeUntrimmed(cursor.Value, x.Rules)
             : null;
 }

@@ -1,7 +1,7 @@
 using System.Buffers;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Sharding;
@@ -25,7 +25,7 @@ internal enum DefinitionKind : byte
     /// <summary>The value is empty for the short limit.</summary>
     ScriptLimit = 5,
 
-    /// <summary>The name of a search index or an alias, and its <see cref="IndexEntry.Shared"/> entry. From feature level 6.</summary>
+    /// <summary>A name and the result of <see cref="IDerivedDefinitions.ToShared"/>. From feature level 6.</summary>
     Index = 6,
     IndexRemoval = 7,
 }
@@ -43,7 +43,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
         DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, rules),
         DefinitionKind.Library => ItemValidator.IsLibrary(Name.Span, Value.Span),
         DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, rules) is not null,
-        DefinitionKind.Index => rules.StagesIndexes && IndexTable.IsValidEntry(Name.Span, Value.Span),
+        DefinitionKind.Index => rules.StagesIndexes && ModuleTable.Definitions.Accepts(Name.Span, Value.Span),
         DefinitionKind.IndexRemoval => rules.StagesIndexes,
         _ => Enum.IsDefined(Kind),
     };

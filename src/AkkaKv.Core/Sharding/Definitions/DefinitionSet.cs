@@ -1,6 +1,5 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -10,12 +9,12 @@ namespace AkkaKv.Core.Sharding;
 internal sealed class DefinitionSet(KeyValueState state)
 {
     private readonly UserList? _users = state.Users;
-    private readonly Tree _configured = TableOf(state, DefinitionTables.Configured);
-    private readonly Tree _scripts = TableOf(state, ScriptTables.Loaded);
-    private readonly Tree _libraries = TableOf(state, Libraries.All);
-    private readonly Tree _unshared = TableOf(state, DefinitionTables.Unshared);
-    private readonly Tree _indexes = TableOf(state, IndexTable.Name);
-    private readonly bool _hasLongLimit = !TableOf(state, ScriptTables.LongLimit).IsEmpty;
+    private readonly Tree _configured = TableOf(state, SystemTables.ConfiguredUsers);
+    private readonly Tree _scripts = TableOf(state, SystemTables.LoadedScripts);
+    private readonly Tree _libraries = TableOf(state, SystemTables.Libraries);
+    private readonly Tree _unshared = TableOf(state, SystemTables.UnsharedScripts);
+    private readonly Tree _indexes = TableOf(state, ModuleTable.Definitions.Table);
+    private readonly bool _hasLongLimit = !TableOf(state, SystemTables.LongLimit).IsEmpty;
 
     public DefinitionState State { get; } = state.Shard!.Definitions;
 
@@ -24,7 +23,7 @@ internal sealed class DefinitionSet(KeyValueState state)
     /// <summary>True once ACL commands have replaced the configured users.</summary>
     public bool HasUsers => _users is not null;
 
-    /// <summary>The value in <see cref="DefinitionTables.Configured"/>; empty if there is none.</summary>
+    /// <summary>The value in <see cref="SystemTables.ConfiguredUsers"/>; empty if there is none.</summary>
     public ReadOnlyMemory<byte> ConfiguredUsers => _configured.IsEmpty ? default : _configured.First.ValueMemory;
 
     public IEnumerable<DefinitionPart> UnsharedScripts => Compare(default, _unshared, DefinitionKind.Script, DefinitionKind.ScriptRemoval);
@@ -44,14 +43,13 @@ internal sealed class DefinitionSet(KeyValueState state)
 
         // A shard below level 6 refuses these parts, and so gets no version that it would hold without its indexes.
         foreach (var part in Compare(earlier?._indexes ?? default, _indexes, DefinitionKind.Index, DefinitionKind.IndexRemoval))
-            yield return part.Kind == DefinitionKind.Index ? part with { Value = new IndexEntry(part.Value.Span).Shared } : part;
+            yield return part.Kind == DefinitionKind.Index ? part with { Value = ModuleTable.Definitions.ToShared(part.Value.Span) } : part;
     }
 
-    private static Tree TableOf(KeyValueState state, ReadOnlySpan<byte> name) =>
-        (state.Find(name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+    private static Tree TableOf(KeyValueState state, SystemTable table) => (state.FindTable(table) as CollectionItem)?.Elements ?? default;
 
     private static bool IsSame(DefinitionKind kind, ReadOnlySpan<byte> old, ReadOnlySpan<byte> next) =>
-        kind == DefinitionKind.Index ? new IndexEntry(old).DefinesSame(new IndexEntry(next)) : old.SequenceEqual(next);
+        kind == DefinitionKind.Index ? ModuleTable.Definitions.DefineSame(old, next) : old.SequenceEqual(next);
 
     /// <summary>Walks two tables in their common order. Values that the trees share are equal by address, without being read.</summary>
     private static IEnumerable<DefinitionPart> Compare(Tree before, Tree after, DefinitionKind put, DefinitionKind removal)

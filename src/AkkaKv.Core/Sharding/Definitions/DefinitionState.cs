@@ -1,3 +1,5 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
@@ -11,9 +13,9 @@ internal readonly record struct DefinitionState(long Version, long FlushedAt)
     /// <summary>The state of shard 0 when the deployment is created.</summary>
     public static DefinitionState Initial => new(1, 1);
 
-    /// <summary>The version whose parts are in <see cref="DefinitionTables.Offered"/>.</summary>
+    /// <summary>The version whose parts are in <see cref="SystemTables.OfferedParts"/>.</summary>
     public long Offered { get; init; }
 
-    /// <summary>The number of scripts that were ever added to <see cref="DefinitionTables.Unshared"/>.</summary>
+    /// <summary>The number of scripts that were ever added to <see cref="SystemTables.UnsharedScripts"/>.</summary>
     public long LocalLoads { get; init; }
 }

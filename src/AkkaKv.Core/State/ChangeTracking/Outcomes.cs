@@ -75,7 +75,7 @@ internal sealed class Outcomes : IWriteObserver
         _next++;
     }
 
-    public void OnWrite(int database, Item? old, Item? item) => _hasChanged |= database != Databases.ScriptDatabase;
+    public void OnWrite(int database, Item? old, Item? item) => _hasChanged |= database != Databases.SystemDatabase;
 
     public void OnReplace(int database) => _hasChanged = true;
 

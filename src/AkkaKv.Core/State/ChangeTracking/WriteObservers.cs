@@ -7,7 +7,7 @@ namespace AkkaKv.Core.State;
 internal interface IWriteObserver
 {
     /// <summary>Called when a key is written. If the items are the same, its value is about to change, perhaps in place.</summary>
-    /// <param name="database">The key's database, which may be <see cref="Databases.ScriptDatabase"/>.</param>
+    /// <param name="database">The key's database, which may be <see cref="Databases.SystemDatabase"/>.</param>
     /// <param name="old">The previous item; null if the key is created.</param>
     /// <param name="item">The new item; null if the key is removed.</param>
     void OnWrite(int database, Item? old, Item? item);

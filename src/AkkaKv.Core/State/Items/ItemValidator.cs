@@ -1,6 +1,6 @@
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -29,11 +29,11 @@ internal static class ItemValidator
     public static bool IsLibrary(ReadOnlySpan<byte> name, ReadOnlySpan<byte> record) =>
         System.Text.Ascii.IsValid(name) && LibraryRecord.IsValid(record);
 
-    /// <summary>Applies the additional rules for a field of one of the hashes in the script database.</summary>
-    public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
-        ScriptTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
-        : table.SequenceEqual(IndexTable.Name) ? new IndexEntry(value).IsValid
-        : !table.SequenceEqual(Libraries.All) || IsLibrary(NameTree.In(key), value);
+    /// <summary>Applies the additional rules for a field of one of the hashes in the system database.</summary>
+    public static bool IsSystemField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
+        SystemTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
+        : ModuleTable.Definitions.Table.HasName(table) ? ModuleTable.Definitions.IsValid(value)
+        : !SystemTables.Libraries.HasName(table) || IsLibrary(NameTree.In(key), value);
 
     /// <summary>Returns an error message that names an item and its problem.</summary>
     public static string Describe(int database, ReadOnlySpan<byte> key, string problem) =>

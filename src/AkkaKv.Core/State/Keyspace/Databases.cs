@@ -13,13 +13,13 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class Databases
 {
-    /// <summary>The number of the hidden database that holds scripts and functions. Clients cannot select it.</summary>
-    public const int ScriptDatabase = Limits.DatabasesMax;
+    /// <summary>The number of the database that holds the <see cref="SystemTable"/>s. Clients cannot select it.</summary>
+    public const int SystemDatabase = Limits.DatabasesMax;
 
     /// <summary>In views and snapshots, this offset is added to the numbers of the staging area's databases.</summary>
-    public const int FirstStaged = ScriptDatabase + 1;
+    public const int FirstStaged = SystemDatabase + 1;
 
-    private readonly Keyspace?[] _keyspaces = new Keyspace?[ScriptDatabase + 1];
+    private readonly Keyspace?[] _keyspaces = new Keyspace?[SystemDatabase + 1];
     private readonly KeyHash _hash;
     private ScriptEngine? _scripts;
 
@@ -72,7 +72,7 @@ internal sealed class Databases
     public DerivedState Derived { get; }
 
     /// <summary>The number of keys in all databases that clients can select.</summary>
-    public long Count => Sum(static keyspace => keyspace.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
+    public long Count => Sum(static keyspace => keyspace.Table.Count) - (Find(SystemDatabase)?.Table.Count ?? 0);
 
     /// <summary>
     /// The memory of all databases. Empty ones count as zero, so the value is the same on all replicas whichever of them exist.
@@ -135,7 +135,7 @@ internal sealed class Databases
         return count;
     }
 
-    public long CountIn(SlotSet slots) => Sum(keyspace => keyspace.Number == ScriptDatabase ? 0 : keyspace.Table.CountIn(slots));
+    public long CountIn(SlotSet slots) => Sum(keyspace => keyspace.Number == SystemDatabase ? 0 : keyspace.Table.CountIn(slots));
 
     /// <summary>Returns those of the slots that have a key.</summary>
     public SlotSet OccupiedIn(SlotSet slots) => SlotSet.Of(slots.Where(slot => CountIn(slot) > 0));

@@ -191,7 +191,7 @@ internal sealed class Keyspace(int number, Databases owner)
     public void Put(Item? old, Item item, in Lineage lineage = default)
     {
         // The tables of scripts are read by every call of a script, and a record would be copied each time.
-        Table.Heap.Store(item, staysObject: number == Databases.ScriptDatabase);
+        Table.Heap.Store(item, staysObject: number == Databases.SystemDatabase);
         Link(old, item, lineage);
     }
 

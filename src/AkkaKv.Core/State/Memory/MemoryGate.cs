@@ -130,8 +130,8 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// </summary>
     private long UnboundedBytes()
     {
-        var bounded = state.TableOf(Databases.ScriptDatabase) is { Count: > 0 } table
-            ? table.Memory - table.ItemMemory + (context.FindScriptTable(ScriptTables.Recent)?.Memory ?? default)
+        var bounded = state.TableOf(Databases.SystemDatabase) is { Count: > 0 } table
+            ? table.Memory - table.ItemMemory + (context.FindTable(SystemTables.RecentScripts)?.Memory ?? default)
             : default;
         return (context.Databases.Memory - bounded).At(context.Rules) + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
     }

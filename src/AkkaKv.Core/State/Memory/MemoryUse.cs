@@ -96,11 +96,11 @@ internal readonly struct MemoryUse
         get
         {
             var (bytes, rules) = (_state.UserBytes, _state.Rules);
-            for (var database = 0; database <= Databases.ScriptDatabase; database++)
+            for (var database = 0; database <= Databases.SystemDatabase; database++)
             {
                 if (_state.TableOf(database) is not { Count: > 0 } table) continue;
                 var (all, expiries) = (table.Memory.At(rules), table.Expiries);
-                var own = database == Databases.ScriptDatabase || table.EvictableCount(Policy) == 0
+                var own = database == Databases.SystemDatabase || table.EvictableCount(Policy) == 0
                     ? all
                     : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(rules);
                 bytes += own + (database == 0 && _limits.LocalBytes > 0 ? (long)((Int128)_limits.LocalBytes * own / all) : 0);

@@ -219,12 +219,12 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private void ReadItems(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
         if (_items!.Read(_database, payload, tail) is { } problem) throw Damaged(problem);
-        HasKeys |= _database < Databases.ScriptDatabase;
+        HasKeys |= _database < Databases.SystemDatabase;
     }
 
     private void ReadDatabase(ReadOnlySpan<byte> payload)
     {
-        var last = State.Staging.Area is null ? Databases.ScriptDatabase : Databases.FirstStaged + Databases.ScriptDatabase;
+        var last = State.Staging.Area is null ? Databases.SystemDatabase : Databases.FirstStaged + Databases.SystemDatabase;
         if (_items!.IsInCollection || payload.Length != 1 || payload[0] <= _database || payload[0] > last)
             throw Damaged("a database is out of order");
         _database = payload[0];

@@ -112,7 +112,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     {
         if (state.IsMetadataOnly || onItem is not null || !header.Fits) return false;
         var keyspace = state.OpenForRestore(database);
-        if (keyspace.Number == Databases.ScriptDatabase) return false;
+        if (keyspace.Number == Databases.SystemDatabase) return false;
         _batches.Next.Add(keyspace, header, key, value);
         if (_batches.Next.IsFull) Advance();
         return true;

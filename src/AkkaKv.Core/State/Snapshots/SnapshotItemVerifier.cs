@@ -53,7 +53,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         var isValid = isAuxiliary
             ? _header.Type.Auxiliary!.IsElement(key, value, _elementKeys)
             : _header.Type.IsElement(key, value)
-                && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, Rules.Current));
+                && (_database != Databases.SystemDatabase || ItemValidator.IsSystemField(_header.Key, key, value, Rules.Current));
         if (!isValid || (!_header.Type.IsPositional && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
             return Describe(ItemValidator.IsMalformed);
 
@@ -81,7 +81,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         var isValid = _retained is null
             || _header.Type.Auxiliary!.AreConsistent(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
         isValid &= _hasLongElement || _leading.WrittenCount == 0 || _header.Type.AreConsistent(
-            new Tree(_leading.WrittenSpan.ToArray(), _leading.WrittenCount), allowsSequenced: _database != Databases.ScriptDatabase);
+            new Tree(_leading.WrittenSpan.ToArray(), _leading.WrittenCount), allowsSequenced: _database != Databases.SystemDatabase);
         (_retained, _elementKeys) = (null, null);
         return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);
     }

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
@@ -59,8 +58,8 @@ internal sealed class RandomHistory
 
     /// <summary>Describes the libraries, the loaded scripts and the script limit.</summary>
     public static string CodeOf(KeyValueState state) => string.Join('\n',
-        new byte[][] { [.. Libraries.All], [.. Libraries.Functions], [.. ScriptTables.Loaded], [.. ScriptTables.LongLimit] }
-            .Select(table => state.Find(table, Databases.ScriptDatabase) is { } item ? SnapshotTests.Describe(item) : ""));
+        new[] { SystemTables.Libraries, SystemTables.Functions, SystemTables.LoadedScripts, SystemTables.LongLimit }
+            .Select(table => state.FindTable(table) is { } item ? SnapshotTests.Describe(item) : ""));
 
     private string[] NextCommand() => _commands.Next(Steady.State.Level);
 
