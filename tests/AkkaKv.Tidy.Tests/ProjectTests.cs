@@ -10,29 +10,44 @@ public sealed partial class ProjectTests
 {
     private const string Akka = "Akka";
 
+    private static readonly string[] StateMachine = ["AkkaKv.Core.Primitives", "AkkaKv.Core.StateMachine", "AkkaKv.Resp"];
+
+    private static readonly string[] Core =
+    [
+        .. StateMachine, "AkkaKv.Core", "AkkaKv.Core.Json", "AkkaKv.Core.Probabilistic", "AkkaKv.Core.RedisTypes",
+        "AkkaKv.Core.Replication", "AkkaKv.Core.Search",
+    ];
+
     /// <summary>The assemblies that each project may reference besides the base class library.</summary>
     private static readonly Dictionary<string, string[]> AllowedReferences = new()
     {
-        ["AkkaKv.Core"] = ["AkkaKv.Lua", "AkkaKv.Resp"],
+        ["AkkaKv.Core.Primitives"] = ["AkkaKv.Resp"],
+        ["AkkaKv.Core.StateMachine"] = ["AkkaKv.Core.Primitives", "AkkaKv.Lua", "AkkaKv.Resp"],
+        ["AkkaKv.Core.Replication"] = StateMachine,
+        ["AkkaKv.Core.RedisTypes"] = StateMachine,
+        ["AkkaKv.Core.Json"] = StateMachine,
+        ["AkkaKv.Core.Probabilistic"] = StateMachine,
+        ["AkkaKv.Core.Search"] = [.. StateMachine, "AkkaKv.Core.Json", "AkkaKv.Core.RedisTypes"],
+        ["AkkaKv.Core"] = [.. Core, "AkkaKv.Lua"],
         ["AkkaKv.Lua"] = [],
         ["AkkaKv.Resp"] = [],
         ["AkkaKv.Abstractions"] = ["AkkaKv.Resp"],
         ["AkkaKv.Polling"] = [],
-        ["AkkaKv.Storage"] = ["AkkaKv.Core"],
-        ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
-        ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Akka],
+        ["AkkaKv.Storage"] = [.. StateMachine, "AkkaKv.Core.Replication"],
+        ["AkkaKv.Actors"] = [.. Core, "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
+        ["AkkaKv.Gateway"] = [.. Core, "AkkaKv.Polling", "AkkaKv.Resp", Akka],
         ["AkkaKv.RespClient"] = ["AkkaKv.Resp"],
         ["AkkaKv.Cli"] = ["AkkaKv.Resp", "AkkaKv.RespClient"],
-        ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "AkkaKv.RespClient", "HdrHistogram"],
-        ["AkkaKv.Transfer"] = ["AkkaKv.Core", "AkkaKv.Gateway", "AkkaKv.Resp", "AkkaKv.RespClient", "AkkaKv.Storage"],
+        ["AkkaKv.Verification"] = ["AkkaKv.Resp", "AkkaKv.RespClient", "HdrHistogram"],
+        ["AkkaKv.Transfer"] = [.. Core, "AkkaKv.Gateway", "AkkaKv.Resp", "AkkaKv.RespClient", "AkkaKv.Storage"],
         ["AkkaKv.Hosting"] =
         [
-            "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
+            .. Core, "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
             "AkkaKv.Abstractions", "AkkaKv.RespClient", "Microsoft.Extensions",
         ],
         ["AkkaKv.Server"] =
         [
-            "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
+            "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", .. Core, "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
             "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", "AkkaKv.Transfer", Akka, "Microsoft.AspNetCore",
             "AkkaKv.Abstractions", "Microsoft.Extensions", "OpenTelemetry", "AWSSDK",
         ],
@@ -85,7 +100,8 @@ public sealed partial class ProjectTests
 
         RuleAssert.NoViolations(
             "These have no tests:",
-            AllowedReferences.Keys.Except(["AkkaKv.Abstractions", "AkkaKv.Coordination"]).Where(name => !names.Contains($"{name}.Tests")));
+            AllowedReferences.Keys.Except(["AkkaKv.Abstractions", "AkkaKv.Coordination"])
+                .Where(name => !names.Contains($"AkkaKv.{name.Split('.')[1]}.Tests")));
     }
 
     [Fact]
