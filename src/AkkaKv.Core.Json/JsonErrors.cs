@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>The error replies of the JSON commands. Client libraries match parts of them, so they keep Redis's wording.</summary>
 internal static class JsonErrors

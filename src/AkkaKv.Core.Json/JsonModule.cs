@@ -1,7 +1,8 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Modules;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>JSON documents.</summary>
 internal sealed class JsonModule : Module

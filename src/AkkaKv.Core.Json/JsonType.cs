@@ -1,11 +1,12 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>The JSON type, see <see cref="JsonElements"/>.</summary>
 internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVersion, "json", Categories.Json)

@@ -1,9 +1,10 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Operations.Filters;
-using AkkaKv.Core.Operations.Sketches;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Probabilistic.Filters;
+using AkkaKv.Core.Probabilistic.Sketches;
 
-namespace AkkaKv.Core.Operations.Sparse;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>Filters and sketches.</summary>
 internal sealed class ProbabilisticModule : Module

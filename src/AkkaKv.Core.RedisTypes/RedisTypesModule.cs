@@ -1,16 +1,18 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Operations.Geo;
-using AkkaKv.Core.Operations.Hashes;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
-using AkkaKv.Core.Operations.Lists;
-using AkkaKv.Core.Operations.Sets;
-using AkkaKv.Core.Operations.SortedSets;
-using AkkaKv.Core.Operations.Streams;
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.RedisTypes.Geo;
+using AkkaKv.Core.RedisTypes.Hashes;
+using AkkaKv.Core.RedisTypes.Keys;
+using AkkaKv.Core.RedisTypes.Legacy;
+using AkkaKv.Core.RedisTypes.Lists;
+using AkkaKv.Core.RedisTypes.Sets;
+using AkkaKv.Core.RedisTypes.SortedSets;
+using AkkaKv.Core.RedisTypes.Streams;
+using AkkaKv.Core.RedisTypes.Strings;
 
-namespace AkkaKv.Core.Operations;
+namespace AkkaKv.Core.RedisTypes;
 
 /// <summary>The data types that are built into Redis, and the commands on keys of any type.</summary>
 internal sealed class RedisTypesModule : Module

@@ -1,8 +1,8 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
-using AkkaKv.Core.Operations.VectorSets;
+using AkkaKv.Core.Search.Commands;
+using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;

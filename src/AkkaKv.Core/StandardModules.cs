@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Probabilistic;
+using AkkaKv.Core.RedisTypes;
 using AkkaKv.Core.Search;
 
 namespace AkkaKv.Core;

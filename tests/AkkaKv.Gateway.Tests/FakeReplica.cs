@@ -4,9 +4,9 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Tests;

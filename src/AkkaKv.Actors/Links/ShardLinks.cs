@@ -4,8 +4,8 @@ using System.Text;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Inserts values into arrays, and replies with their new lengths.</summary>
 /// <param name="firstValue">The index of the first value among the arguments.</param>

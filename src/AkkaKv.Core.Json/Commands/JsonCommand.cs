@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A JSON command.</summary>
 internal abstract class JsonCommand(int code, string line, string summary, CommandFlags flags, KeySpec? keys = null)

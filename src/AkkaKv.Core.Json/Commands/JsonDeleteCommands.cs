@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Json;
 
 /// <summary>Replies with the number of values that were removed, without those inside another. An emptied document is deleted.</summary>
 internal abstract class JsonDeleteCommand(int code, string name, string summary)

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 internal sealed class JsonGet() : JsonCommand(
     520, "JSON.GET key [INDENT indent] [NEWLINE newline] [SPACE space] [path [path ...]]", "Returns the values at paths as JSON text.",

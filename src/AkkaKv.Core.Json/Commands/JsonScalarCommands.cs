@@ -1,8 +1,9 @@
 using System.Numerics;
+using AkkaKv.Core.Operations;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Replies with the new lengths in bytes.</summary>
 internal sealed class JsonStrAppend() : JsonUpdateCommand(

@@ -1,8 +1,9 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A command that puts a value at a path, and creates the last member of the path if it is missing.</summary>
 internal abstract class JsonPutCommand(int code, string line, string summary, KeySpec? keys = null)

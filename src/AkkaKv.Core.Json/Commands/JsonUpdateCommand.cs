@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// A write that changes the matches of one kind. It replies for each match of a JSONPath, with nil for the other kinds. A legacy path

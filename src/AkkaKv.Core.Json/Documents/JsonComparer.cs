@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Compares values of a document with each other and with literals.</summary>
 internal static class JsonComparer

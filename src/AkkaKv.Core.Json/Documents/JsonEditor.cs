@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// Collects changes to the values of one version of a document, and then makes the next version. That copies only the elements that change.

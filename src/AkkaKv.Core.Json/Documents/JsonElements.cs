@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// How a document is stored in the elements of a tree. A small value is packed: it is compact text in one element. A larger array or object

@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Writes values of a document as text: compact, or with the white space that JSON.GET was given.</summary>
 internal ref struct JsonFormatter(JsonTree document, JsonBuffer output)

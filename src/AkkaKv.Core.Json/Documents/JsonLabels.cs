@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// Labels for new children of a split container. Labels leave gaps, so an insertion rarely moves a neighbour. When a gap is used up, a

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Json;
 
 /// <summary>Applies a merge patch (RFC 7396). It visits only the members that the patch names.</summary>
 internal static class JsonMerger

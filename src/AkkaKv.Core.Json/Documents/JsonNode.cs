@@ -1,6 +1,6 @@
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 internal enum JsonKind
 {

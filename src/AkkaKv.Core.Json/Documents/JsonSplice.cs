@@ -1,6 +1,6 @@
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A change to the text of one element.</summary>
 /// <param name="Node">A value in the element.</param>

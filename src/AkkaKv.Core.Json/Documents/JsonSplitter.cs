@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Stores compact text as elements, and splits the containers that are too large (see <see cref="JsonElements"/>).</summary>
 /// <param name="document">The version whose ids are taken.</param>

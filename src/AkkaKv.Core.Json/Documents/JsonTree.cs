@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// Reads one version of a document, and charges a budget for that. A document that is being staged lacks elements; they read as absent.

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Json;
 
 /// <summary>A parsed path. <see cref="JsonPathParser"/> describes the syntax.</summary>
 /// <param name="Source">The path as the client wrote it.</param>

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Finds the values that a path selects, step by step. One list holds them, with the operands of filters on top.</summary>
 internal sealed class JsonPathEvaluator

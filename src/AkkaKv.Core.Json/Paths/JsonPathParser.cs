@@ -1,6 +1,7 @@
 using System.Text.Unicode;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Parses both of Redis's dialects. A legacy path is a JSONPath without <c>$</c>, and may omit its first dot.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Globalization;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Takes the tokens of a path. After a failure it keeps its <see cref="Error"/> and is at the end, so parsing stops.</summary>
 internal ref struct JsonPathReader(ReadOnlySpan<byte> text, WorkBudget budget)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// A set of Unicode code points. The classes are defined here, because the runtime's tables change with its version, and a match in the log

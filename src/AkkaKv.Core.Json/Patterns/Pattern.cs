@@ -1,6 +1,7 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 internal enum PatternOperation
 {

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Json;
 
 /// <summary>Compiles the regular expressions of filters. The syntax is that of Redis, which has no backreferences or lookaround.</summary>
 internal ref struct PatternCompiler

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Takes the characters and classes of a regular expression. After a failure it is at the end, so that parsing stops.</summary>
 internal ref struct PatternReader(ReadOnlySpan<byte> text)

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Formats.Cbor;
 using System.Numerics;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Turns the CBOR in which Redis 8.8 saves a document into JSON. Arrays of numbers are typed arrays (RFC 8746).</summary>
 internal readonly struct CborConverter(JsonBuffer output, WorkBudget budget, Rules rules)

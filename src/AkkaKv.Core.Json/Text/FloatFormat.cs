@@ -1,7 +1,7 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A format in which Redis packs an array of floats: the smallest that is exact, or that of the option FPHA.</summary>
 internal sealed record FloatFormat(string Name, int Bits, Func<double, double> Round)

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Collects text in a pooled array, and charges for it. It stops growing when the budget is exhausted.</summary>
 internal sealed class JsonBuffer(WorkBudget budget) : IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A number in a document: a signed or unsigned 64-bit integer, or a double. As in Redis, 1 and 1.0 stay apart.</summary>
 /// <param name="Integer">The exact value; null for a double.</param>

@@ -1,9 +1,10 @@
 using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Unicode;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>A value in compact text that belongs to no document.</summary>
 /// <param name="Depth">The nesting of its arrays and objects; 0 for a scalar.</param>

@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Escapes and unescapes strings. Only quotes, backslashes and control characters are escaped, as in Redis.</summary>
 internal static class JsonString

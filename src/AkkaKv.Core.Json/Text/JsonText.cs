@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// Finds the ends of values in compact text: valid JSON without white space, with the fewest escapes, and with numbers as

@@ -1,7 +1,7 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.Json;
 
 internal static class LegacyFloats
 {

@@ -1,6 +1,7 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>Keeps one member for each name of an object: as in Redis, the last value at the place of the first.</summary>
 internal static class RepeatedNames

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Json;
 
 /// <summary>
 /// Recognizes a fraction that formatting its double would give again. Clients print vectors like that, with 16 or 17 digits, and this exact

@@ -1,8 +1,8 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 internal sealed class BfReserve() : SparseOperation(
     550, BloomFilterType.Group, "BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING]", "Creates an empty Bloom filter.",

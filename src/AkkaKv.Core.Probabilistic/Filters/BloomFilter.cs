@@ -1,6 +1,6 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>Adds and looks up items of a Bloom filter. Two hashes give the positions of all bits (Kirsch and Mitzenmacher, 2006).</summary>
 internal sealed class BloomFilter : IFilter

@@ -3,7 +3,7 @@ using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>The type of the BF commands.</summary>
 internal sealed class BloomFilterType() : FilterType(ItemType.BloomFilter, "MBbloom--", Group, Categories.Bloom)

@@ -1,9 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 using static AkkaKv.Core.Operations.LittleEndian;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>The parameters of one sub-filter of a Bloom filter.</summary>
 /// <param name="Bits">The bits that are in use. Sub-filters from old versions of Redis do not use all of their last bytes.</param>

@@ -1,8 +1,8 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 internal sealed class CfReserve() : SparseOperation(
     570, CuckooFilterType.Group, "CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion]",

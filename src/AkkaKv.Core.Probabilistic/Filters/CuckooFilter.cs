@@ -1,7 +1,6 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>
 /// Adds, finds and deletes items of a cuckoo filter (Fan et al., 2014). In each sub-filter an item has two buckets, and either can be

@@ -1,9 +1,7 @@
 using System.Numerics;
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>The parameters and counters of a cuckoo filter.</summary>
 /// <param name="Buckets">The number of buckets of the first sub-filter, a power of two.</param>

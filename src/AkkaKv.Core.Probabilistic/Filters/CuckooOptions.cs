@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>How a command creates a cuckoo filter, and where its items begin. The errors are Redis's, which differ by command.</summary>
 internal struct CuckooOptions()

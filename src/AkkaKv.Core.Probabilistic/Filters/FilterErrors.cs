@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>Error texts that Bloom and cuckoo filters share. All but the last are Redis's.</summary>
 internal static class FilterErrors

@@ -1,8 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>Base class of BF.SCANDUMP and CF.SCANDUMP, see <see cref="FilterType"/>.</summary>
 internal abstract class ScanDumpOperation(int code, string group, string name) : SparseOperation(

@@ -1,9 +1,8 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>
 /// A Bloom or cuckoo filter: a chain of sub-filters. SCANDUMP and LOADCHUNK see their bytes as one sequence. The iterator of the header is

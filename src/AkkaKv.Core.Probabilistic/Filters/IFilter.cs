@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>A set of items that can have false positives, but no false negatives.</summary>
 internal interface IFilter

@@ -1,6 +1,4 @@
-using AkkaKv.Core.State.Collections;
-
-namespace AkkaKv.Core.Operations.Filters;
+namespace AkkaKv.Core.Probabilistic.Filters;
 
 /// <summary>The header of a filter. It is stored as SCANDUMP returns it.</summary>
 internal interface IFilterHeader

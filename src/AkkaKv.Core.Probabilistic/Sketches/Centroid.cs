@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>A group of neighbouring observations in a t-digest.</summary>
 /// <param name="Weight">The number of observations.</param>

@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>Base class of the commands on a count-min sketch that exists.</summary>
 internal abstract class CountMinOperation(int code, string line, string summary, CommandFlags flags, KeySpec? keys = null)

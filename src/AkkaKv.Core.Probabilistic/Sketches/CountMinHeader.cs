@@ -1,8 +1,6 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The dimensions of a count-min sketch.</summary>
 /// <param name="Width">The number of 32-bit counters in a row.</param>

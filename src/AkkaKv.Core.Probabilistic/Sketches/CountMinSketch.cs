@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>
 /// Counts items in a count-min sketch (Cormode and Muthukrishnan, 2005). An item has one counter in each row, and the smallest of them is

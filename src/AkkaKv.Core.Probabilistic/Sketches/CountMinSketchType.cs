@@ -1,10 +1,9 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The type of the CMS commands.</summary>
 internal sealed class CountMinSketchType() : SparseType(ItemType.CountMinSketch, "CMSk-TYPE", version: 0, Group, Categories.Cms)

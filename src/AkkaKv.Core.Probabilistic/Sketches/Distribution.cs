@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>
 /// Converts between values and ranks of a t-digest that is not empty. A centroid of one observation is exact, and fills its rank. A

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>
 /// A merging t-digest (Dunning and Ertl, 2019) in memory. New observations wait in a buffer. A compression sorts all centroids and merges

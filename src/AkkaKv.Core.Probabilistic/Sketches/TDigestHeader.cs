@@ -1,7 +1,6 @@
-using AkkaKv.Core.State.Collections;
 using static AkkaKv.Core.Operations.LittleEndian;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The parameters and totals of a t-digest. Its merged centroids precede those that wait for a compression.</summary>
 /// <param name="Compressions">How often waiting centroids have been merged.</param>

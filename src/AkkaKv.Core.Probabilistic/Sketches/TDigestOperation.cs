@@ -1,8 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>Base class of the TDIGEST commands.</summary>
 internal abstract class TDigestOperation(int code, string line, string summary, CommandFlags flags, KeySpec? keys = null)

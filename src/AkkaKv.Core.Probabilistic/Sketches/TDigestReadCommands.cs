@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>Base class of the commands that estimate. They compress a copy, where Redis compresses the t-digest itself.</summary>
 internal abstract class TDigestEstimateOperation(int code, string line, string summary)

@@ -1,10 +1,9 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The type of the TDIGEST commands. Redis's encoding has only merged centroids, so DUMP compresses a copy.</summary>
 internal sealed class TDigestType() : SparseType(ItemType.TDigest, "TDIS-TYPE", version: 0, Group, Categories.TDigest)

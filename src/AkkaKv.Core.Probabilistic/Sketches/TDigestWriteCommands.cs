@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 internal sealed class TDigestCreate() : TDigestOperation(
     610, "TDIGEST.CREATE key [COMPRESSION compression]", "Creates a t-digest, which estimates quantiles.", Creates)

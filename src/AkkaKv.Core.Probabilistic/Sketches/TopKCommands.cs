@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>Base class of the commands on a top-k sketch that exists.</summary>
 internal abstract class TopKOperation(int code, string line, string summary, CommandFlags flags)

@@ -1,6 +1,6 @@
-using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>
 /// The counters of a top-k sketch, after HeavyKeeper (Gong et al., 2018). An item has one counter in each row. If another item owns it,

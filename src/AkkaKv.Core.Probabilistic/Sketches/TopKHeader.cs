@@ -1,8 +1,7 @@
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 using static AkkaKv.Core.Operations.LittleEndian;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The parameters of a top-k sketch.</summary>
 /// <param name="K">The number of items in the list.</param>

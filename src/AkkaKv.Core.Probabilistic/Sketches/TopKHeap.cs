@@ -1,9 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using AkkaKv.Core.Operations.Sparse;
-using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>The list of a top-k sketch. Equal counts are ordered as in Redis, because that decides which item is expelled.</summary>
 internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)

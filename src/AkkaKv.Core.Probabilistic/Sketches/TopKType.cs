@@ -1,11 +1,10 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
-using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sketches;
+namespace AkkaKv.Core.Probabilistic.Sketches;
 
 /// <summary>
 /// The type of the TOPK commands. Redis dumps the heap as an array of C structures, and then each item with a terminating zero.

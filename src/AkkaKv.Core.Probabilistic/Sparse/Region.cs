@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>One byte array of a <see cref="SparseValue"/>.</summary>
 /// <param name="Number">Identifies the array within its value, from 1.</param>

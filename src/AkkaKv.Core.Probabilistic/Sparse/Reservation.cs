@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.State.Collections;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>
 /// Makes a <see cref="SparseValue"/> count against the memory limit with its full size from its creation. A short command can allocate

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.State.Collections;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>Builds the tree of a <see cref="SparseValue"/> from elements in the order of their keys.</summary>
 internal sealed class SparseBuilder

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sparse;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>
 /// One command's view of a filter or a sketch. It counts the command's work and holds back its changes. How much work an item causes is

@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Sparse;
+namespace AkkaKv.Core.Probabilistic;
 
 internal static class SparseLimits
 {

@@ -1,9 +1,9 @@
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sparse;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>
 /// A command whose first argument is the key of a filter or a sketch. It runs on a <see cref="SparseDraft"/>, whose changes are stored

@@ -1,11 +1,12 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.DataTypes;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>A type whose value is a <see cref="SparseValue"/>: a filter or a sketch.</summary>
 /// <remarks>A value without its header, which no command creates, behaves as if it had the type's default header.</remarks>

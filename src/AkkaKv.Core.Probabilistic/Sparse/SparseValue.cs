@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>
 /// A header and any number of byte arrays in one tree: the value of a filter or a sketch. An array is stored in chunks, and a chunk of

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.State.Collections;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Probabilistic;
 
 /// <summary>Changes a <see cref="SparseValue"/> in place, for one command.</summary>
 /// <remarks>

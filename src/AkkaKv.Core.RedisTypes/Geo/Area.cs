@@ -1,6 +1,6 @@
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 /// <summary>A circle or box around a point.</summary>
 /// <param name="Width">The distance from the center to the east and west edges, in meters. For a circle, the radius.</param>

@@ -1,7 +1,8 @@
 using System.Globalization;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 /// <summary>
 /// A point on the earth, in degrees. It is stored as a 52-bit score that interleaves 26 bits of longitude and 26 bits of latitude, most

@@ -1,10 +1,11 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Legacy;
-using AkkaKv.Core.Operations.SortedSets;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Legacy;
+using AkkaKv.Core.RedisTypes.SortedSets;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 /// <summary>Works like ZADD, with scores computed from coordinates.</summary>
 internal sealed class GeoAdd() : Operation(

@@ -1,8 +1,9 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 internal sealed class GeoSearch() : GeoSearchOperation(
     254, "GEOSEARCH key" + Area + Options + With, "Returns the members in an area.", GeoSearchForm.Search, CommandFlags.ReadOnly,

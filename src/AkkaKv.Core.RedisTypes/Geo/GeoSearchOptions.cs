@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 /// <summary>The argument layout of a geo search command.</summary>
 internal enum GeoSearchForm

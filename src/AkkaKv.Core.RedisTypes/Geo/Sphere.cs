@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Geo;
+namespace AkkaKv.Core.RedisTypes.Geo;
 
 /// <summary>
 /// Distances on the earth, modeled as a sphere as in Redis. GEOSEARCHSTORE stores distances and the members that they select, so results

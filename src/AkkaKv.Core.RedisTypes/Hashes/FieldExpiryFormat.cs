@@ -4,7 +4,7 @@ using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 /// <summary>The auxiliary elements of a hash: the <see cref="NameTree"/> key of each field that expires, with its time.</summary>
 internal sealed class FieldExpiryFormat : AuxiliaryFormat

@@ -1,7 +1,7 @@
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 /// <summary>The arguments <c>FIELDS numfields field [field ...]</c>.</summary>
 internal static class FieldList

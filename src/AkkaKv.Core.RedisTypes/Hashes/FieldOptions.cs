@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 /// <summary>The options and the field list of HGETEX, HSETEX and the HEXPIRE family. They may come in any order.</summary>
 internal struct FieldOptions

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 internal sealed class HScan() : ElementScan<HashValue>(
     149, "hash", "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Iterates over the fields of a hash with a cursor.",

@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 internal sealed class HExpire() : FieldExpireOperation(
     160, "HEXPIRE key seconds", "Sets the time to live of fields in seconds.", isSeconds: true, isAbsolute: false);

@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 internal sealed class HGetDel() : Operation(
     169, "hash", "HGETDEL key FIELDS numfields field [field ...]", "Returns the values of fields and deletes them.",

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 internal sealed class HGet() : Operation(
     140, "hash", "HGET key field", "Returns the value of a field.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,

@@ -1,11 +1,12 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 /// <summary>The hash type, see <see cref="HashValue"/>.</summary>
 internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents.Hash, ("hash", Categories.Hash))

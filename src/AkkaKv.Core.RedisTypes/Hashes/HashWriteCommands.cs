@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Hashes;
+namespace AkkaKv.Core.RedisTypes.Hashes;
 
 /// <summary>Replies with the number of fields added.</summary>
 internal sealed class HSet() : HashSetOperation(130, "HSET", "Sets fields of a hash.")

@@ -1,8 +1,9 @@
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Strings;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 internal sealed class Del() : DeleteOperation(32, "DEL key [key ...]", CommandFlags.WriteOnly);
 

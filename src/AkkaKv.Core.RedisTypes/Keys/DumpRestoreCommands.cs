@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>Replies with nil for a missing key. The payload does not include the key's expiry.</summary>
 internal sealed class Dump() : Operation(

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 internal sealed class Expire() : ExpireOperation(
     35, "EXPIRE key seconds", "Sets a key's time to live in seconds.", isSeconds: true, isAbsolute: false);

@@ -1,10 +1,11 @@
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 internal sealed class Exists() : PresenceOperation(43, "EXISTS key [key ...]", "Counts the given keys that exist, including repeats.");
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>KEYS. Iterates over a point-in-time view, so the replica continues to apply entries meanwhile.</summary>
 internal sealed class AllKeys() : Operation(

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>
 /// CLUSTER GETKEYSINSLOT. No index leads from a slot to its keys, so it iterates over a point-in-time view, like KEYS. The gateway selects

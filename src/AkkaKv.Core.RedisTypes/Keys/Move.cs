@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>
 /// Replies with 1, or with 0 if the key is missing in the source database or exists in the destination. The expiry is preserved.

@@ -1,7 +1,8 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>The expiry is preserved.</summary>
 internal sealed class Rename() : Operation(

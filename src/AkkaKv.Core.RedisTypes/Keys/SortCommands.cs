@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
-using AkkaKv.Core.Operations.Sets;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Sets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 internal sealed class Sort() : SortOperation(
     300, "SORT" + Options + " [STORE destination]", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous

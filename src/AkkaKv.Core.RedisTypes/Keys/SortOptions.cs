@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>The options of SORT and SORT_RO.</summary>
 internal struct SortOptions

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>
 /// A BY or GET pattern: a key name in which the element replaces <c>*</c>, optionally followed by <c>-&gt;</c> and a hash field, or

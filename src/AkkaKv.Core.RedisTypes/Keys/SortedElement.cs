@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 /// <summary>An element and its sort key. Ties are ordered by the element's bytes, so that all replicas agree.</summary>
 internal struct SortedElement

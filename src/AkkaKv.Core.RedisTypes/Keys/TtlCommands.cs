@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.RedisTypes.Keys;
 
 internal sealed class Ttl() : TtlOperation(
     46, "TTL key", "Returns a key's time to live in seconds; -1 if it has no expiry, -2 if it is missing.", unit: 1000, isRelative: true);

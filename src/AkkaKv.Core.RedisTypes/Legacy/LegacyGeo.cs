@@ -1,7 +1,7 @@
 using System.Globalization;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 internal static class LegacyGeo
 {

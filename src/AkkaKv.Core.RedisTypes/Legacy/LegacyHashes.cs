@@ -1,7 +1,9 @@
-using AkkaKv.Core.Operations.Hashes;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.RedisTypes.Hashes;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>The field list ends the command: options are accepted only before it. Most errors have other texts.</summary>
 internal class LegacyFieldList : LegacyCommand

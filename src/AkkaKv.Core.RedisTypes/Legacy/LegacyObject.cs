@@ -1,6 +1,8 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>OBJECT ENCODING has fixed thresholds, and never reports <c>intset</c> or <c>listpackex</c>.</summary>
 internal sealed class LegacyObject : LegacyCommand

@@ -1,8 +1,10 @@
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Rdb;
+using AkkaKv.Core.RedisTypes.Keys;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>RESTORE does not know the stream and listpack encodings of Redis 8.8 and Valkey 9; see <see cref="DumpLimits"/>.</summary>
 internal sealed class LegacyRestore : LegacyCommand

@@ -1,7 +1,9 @@
-using AkkaKv.Core.Operations.SortedSets;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.RedisTypes.SortedSets;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>SRANDMEMBER, HRANDFIELD and ZRANDMEMBER also reject large positive counts, and validate their option first.</summary>
 internal sealed class LegacyRandomCount : LegacyCommand

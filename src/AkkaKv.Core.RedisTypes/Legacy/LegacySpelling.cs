@@ -1,9 +1,11 @@
 using System.Text;
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.RedisTypes.Strings;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>
 /// Refuses, below level 6 and with the released errors, the spellings that level 6 adds: repeated options of SET, MSETEX and GETEX, and

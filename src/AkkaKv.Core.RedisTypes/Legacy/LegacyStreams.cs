@@ -1,8 +1,10 @@
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>How stream commands below level 3 treat pending entries.</summary>
 internal static class LegacyStreams

@@ -1,7 +1,9 @@
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.RedisTypes.Strings;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Legacy;
+namespace AkkaKv.Core.RedisTypes.Legacy;
 
 /// <summary>GETRANGE and SUBSTR return nothing for an end offset before the start of the value, where Redis clamps it to 0.</summary>
 internal sealed class LegacyGetRange : LegacyCommand

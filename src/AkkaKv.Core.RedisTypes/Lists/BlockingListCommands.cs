@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 internal sealed class BLPop() : BlockingListPopOperation(
     290, "BLPOP", "Pops the head of the first non-empty list; blocks if all are empty.", isLeft: true);

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 /// <summary>
 /// RANK n starts at the nth match, counted from the tail if n is negative. COUNT sets the number of matches to return; 0 means all.

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 internal sealed class LSet() : Operation(
     282, "list", "LSET key index element", "Replaces the element at an index.",

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 internal sealed class LPush() : ListPushOperation(270, "LPUSH", "Pushes elements onto the head of a list.", isLeft: true);
 

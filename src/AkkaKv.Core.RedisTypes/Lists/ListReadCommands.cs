@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 internal sealed class LLen() : Operation(
     279, "list", "LLEN key", "Counts the elements of a list.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,

@@ -1,10 +1,11 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Lists;
+namespace AkkaKv.Core.RedisTypes.Lists;
 
 /// <summary>The list type, see <see cref="ListValue"/>.</summary>
 internal sealed class ListType() : CollectionType(ItemType.List, "list", KeyEvents.List, ("list", Categories.List))

@@ -1,6 +1,6 @@
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Sets;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>
 /// Converts the inputs of a command to the hashed form, which <see cref="SetAlgebra"/> needs. The copies count as its work and memory.

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>
 /// Computes unions, intersections and differences of sets. The sets must have the hashed form, and thus the same order. They are merged,

@@ -1,9 +1,10 @@
 using System.Numerics;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sets;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 internal enum SetOperator
 {

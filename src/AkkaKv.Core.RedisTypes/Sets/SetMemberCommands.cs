@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Sets;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>Replies with the number of members added.</summary>
 internal sealed class SAdd() : Operation(

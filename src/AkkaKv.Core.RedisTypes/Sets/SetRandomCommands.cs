@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sets;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>With a negative count, a member may be returned more than once.</summary>
 internal sealed class SRandMember() : Operation(

@@ -1,11 +1,12 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Sets;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>The set type, see <see cref="SetValue"/>.</summary>
 internal sealed class SetType() : NameTreeType(ItemType.Set, "set", KeyEvents.Set, ("set", Categories.Set))

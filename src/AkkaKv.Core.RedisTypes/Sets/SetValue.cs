@@ -1,7 +1,9 @@
 using System.Globalization;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Sets;
 
 /// <summary>A Redis set. A small set of integers is stored like any other, and sorted when it is listed.</summary>
 internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetValue>

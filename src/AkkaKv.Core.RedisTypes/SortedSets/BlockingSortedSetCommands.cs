@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 internal sealed class BZPopMin() : BlockingSortedSetPopOperation(
     240, "BZPOPMIN", "Pops the lowest-scored member of the first non-empty sorted set; blocks if all are empty.", isMax: false);

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 /// <summary>How the bounds of a range are interpreted.</summary>
 internal enum RangeKind

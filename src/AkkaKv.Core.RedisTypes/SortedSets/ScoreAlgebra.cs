@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.RedisTypes.Sets;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 /// <summary>The AGGREGATE option, which combines the scores of a member.</summary>
 internal enum Aggregate

@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 /// <summary>
 /// Sets the scores for one command. Distinct members are written as one batch, which is much cheaper. If a member is repeated, they are

@@ -1,10 +1,11 @@
 using System.Numerics;
-using AkkaKv.Core.Operations.Sets;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Sets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 internal sealed class ZUnion() : SortedSetAlgebraOperation(
     225, "ZUNION", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns the union of sorted sets.",

@@ -1,7 +1,7 @@
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 internal enum SortedSetOperator
 {

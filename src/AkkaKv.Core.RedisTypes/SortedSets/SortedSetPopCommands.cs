@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 internal sealed class ZPopMin()
     : SortedSetPopOperation(222, "ZPOPMIN", "Removes and returns the members with the lowest scores.", isMax: false);

@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 /// <summary>The sorted set type, which also holds geospatial indexes. See <see cref="SortedSetValue"/>.</summary>
 internal sealed class SortedSetType() : NameTreeType(

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.SortedSets;
+namespace AkkaKv.Core.RedisTypes.SortedSets;
 
 /// <summary>
 /// Replies with the number of members added; with CH, the number added or updated; with INCR, the new score, or nil if a condition did not

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Converts between positions in the log and the ids that readers of the change stream see. They are equal until the first restore or

@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Exposes the log as a stream that clients read under <see cref="ChangeLogKey"/>. Each command that changed data is one stream entry. Its

@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Globalization;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>Writes the fields of a change in the <see cref="ChangeLog"/>. docs/changes.md describes them.</summary>
 /// <param name="replyBytesMax">The reply size limit. A change that would exceed it is written without its request.</param>

@@ -1,9 +1,9 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The group will read the entries after the given id. With <c>$</c>, it reads only entries added later.</summary>
 internal sealed class XGroupCreate() : Operation(

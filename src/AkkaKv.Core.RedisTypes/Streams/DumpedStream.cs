@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The flags of a stream entry in the RDB encoding.</summary>
 [Flags]

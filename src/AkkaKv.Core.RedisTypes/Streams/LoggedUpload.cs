@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>Reassembles an uploaded command (rule R28) from its chunks in the log on disk, for the change stream.</summary>
 internal static class LoggedUpload

@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The memory of one read of the <see cref="ChangeLog"/>. A read that finds nothing within it is repeated with more.</summary>
 internal sealed class ReadAllowance(long bytesMax)

@@ -1,8 +1,9 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>Transfers pending entries to a consumer and replies with those transferred.</summary>
 internal sealed class XClaim() : ClaimOperation(

@@ -1,8 +1,9 @@
-using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Legacy;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>How deleting an entry treats the references that consumer groups have to it.</summary>
 internal enum ReferencePolicy

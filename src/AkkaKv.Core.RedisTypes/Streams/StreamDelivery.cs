@@ -1,7 +1,7 @@
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// The entries of one stream that are being delivered to a consumer. All streams of a command share one <see cref="DeliveryBudget"/>.

@@ -1,7 +1,7 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Writes the commands that recreate one stream. XCLAIM makes an id pending only while its entry exists, and XADD cannot create a stream

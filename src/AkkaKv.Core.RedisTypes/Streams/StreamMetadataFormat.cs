@@ -2,7 +2,7 @@ using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The auxiliary elements of a stream: first its counters, then its groups. An element may refer only to earlier ones.</summary>
 internal sealed class StreamMetadataFormat : AuxiliaryFormat

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
-using static AkkaKv.Core.State.Collections.StreamValidator;
+using static AkkaKv.Core.RedisTypes.Streams.StreamValidator;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Computes and applies the edits of a stream's auxiliary elements. They carry the counters, groups, consumers and pending entries. The

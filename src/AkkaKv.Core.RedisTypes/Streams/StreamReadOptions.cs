@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The arguments of XREAD and XREADGROUP. With BLOCK, the caller retries the command when one of its keys is written.</summary>
 internal struct StreamReadOptions

@@ -1,10 +1,10 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The stream type, see <see cref="StreamValue"/>.</summary>
 internal sealed class StreamType() : CollectionType(ItemType.Stream, "stream", KeyEvents.Stream, ("stream", Categories.Stream))

@@ -1,8 +1,9 @@
-using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Legacy;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// The options of XADD and XTRIM. Exact trimming costs no more than approximate trimming, so <c>~</c> behaves like <c>=</c>.

@@ -1,9 +1,9 @@
-using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Legacy;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Streams;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Delivers new entries to a consumer (<c>&gt;</c>), or redelivers its pending entries, within a <see cref="DeliveryBudget"/>.

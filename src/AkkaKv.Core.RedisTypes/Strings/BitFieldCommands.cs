@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>
 /// Replies with one element per subcommand: the value for GET, the old value for SET, the new value for INCRBY, or nil if OVERFLOW FAIL

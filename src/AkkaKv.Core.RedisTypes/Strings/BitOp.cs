@@ -2,10 +2,11 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>Replies with the length of the result, which is that of the longest source. Shorter sources are padded with zeros.</summary>
 internal sealed class BitOp() : Operation(

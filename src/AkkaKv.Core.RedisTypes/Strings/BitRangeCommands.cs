@@ -1,8 +1,9 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 internal sealed class BitCount() : Operation(
     72, "bitmap", "BITCOUNT key [start [end [BYTE|BIT]]]", "Counts the set bits in a string or a range of it.",

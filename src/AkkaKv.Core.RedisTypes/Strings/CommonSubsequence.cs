@@ -1,7 +1,7 @@
 using System.Numerics;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>A contiguous run of bytes that two strings have in common.</summary>
 /// <param name="First">The offset in the first string.</param>

@@ -1,9 +1,10 @@
 using System.Buffers.Text;
 using System.IO.Hashing;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>
 /// Replies with the XXH3 hash as 16 hexadecimal digits, as Redis does. A client can detect a change to a large value without fetching it.

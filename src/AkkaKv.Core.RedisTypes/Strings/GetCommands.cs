@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 internal sealed class Get() : Operation(
     2, "string", "GET key", "Returns the value of a key.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsStrings,

@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>
 /// A cardinality estimator with a standard error of 0.81 %, in Redis's format. Each of its 16,384 registers holds the highest rank

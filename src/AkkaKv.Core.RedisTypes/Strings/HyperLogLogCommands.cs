@@ -1,7 +1,8 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>Replies with 1 if a register changed or the key was created, otherwise 0.</summary>
 internal sealed class PfAdd() : Operation(

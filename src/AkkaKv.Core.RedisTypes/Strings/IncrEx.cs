@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>
 /// Replies with the new value and the increment that was applied. A result outside the bounds changes nothing, not even the expiry, and

@@ -1,7 +1,8 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>
 /// Replies with the longest common subsequence; with LEN, its length; with IDX, the ranges that match in both values, from last to first.

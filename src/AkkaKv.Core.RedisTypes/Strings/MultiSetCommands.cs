@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>Sets all pairs atomically. If a key is repeated, its last value wins.</summary>
 internal sealed class MSet() : Operation(

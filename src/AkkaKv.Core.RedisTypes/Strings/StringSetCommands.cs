@@ -1,8 +1,9 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>Replies with OK, or nil if the condition does not hold. With GET, replies with the previous value.</summary>
 internal sealed class Set() : SetOperation(

@@ -1,10 +1,11 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Strings;
+namespace AkkaKv.Core.RedisTypes.Strings;
 
 /// <summary>The string type, which also holds bitmaps and HyperLogLogs.</summary>
 internal sealed class StringType() : DataType(

@@ -1,6 +1,6 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 internal sealed class FtAliasAdd() : AliasCommand(644, "FT.ALIASADD alias index", "Gives an index another name.", replaces: false);
 

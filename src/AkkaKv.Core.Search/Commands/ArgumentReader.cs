@@ -1,7 +1,8 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Takes the options of a search command. After a failure it keeps its <see cref="Error"/> and is at the end.</summary>
 internal ref struct ArgumentReader(RequestArguments arguments, int first)

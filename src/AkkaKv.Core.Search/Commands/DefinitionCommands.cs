@@ -1,12 +1,11 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>A command that changes the <see cref="IndexTable"/>.</summary>
 internal abstract class DefinitionCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys = default)

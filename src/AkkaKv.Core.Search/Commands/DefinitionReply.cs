@@ -1,9 +1,8 @@
 using System.Text;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Writes the members of FT.INFO's reply that describe the definition. Object mappers compare them with their classes.</summary>
 internal static class DefinitionReply

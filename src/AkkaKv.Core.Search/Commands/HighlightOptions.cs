@@ -1,6 +1,6 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The clauses HIGHLIGHT and SUMMARIZE of FT.SEARCH. Each applies to the TEXT fields that it names, or to all.</summary>
 internal sealed class HighlightOptions(IndexDefinition definition)

@@ -1,9 +1,9 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The numbers of <see cref="IndexFigures"/>, in the order in which a shard sends them.</summary>
 internal enum Figure

@@ -1,7 +1,7 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// Records that the leader's server has built an index and has a certain ceiling, or that it has lost the index (rule R34). It is

@@ -1,9 +1,9 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 internal sealed class FtList() : SearchCommand(647, "FT._LIST", "Lists the indexes.", CommandFlags.ReadOnly, KeySpec.WholeStore)
 {

@@ -1,10 +1,9 @@
 using System.Text;
-using AkkaKv.Core.Operations.Search;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Transactions;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The commands that the client's server executes itself among the reads of a <see cref="PinnedTransaction"/>.</summary>
 internal interface IInterleavedCommands

@@ -1,8 +1,8 @@
 using System.Text;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Parses the arguments that all commands with a query have.</summary>
 internal static class QueryArguments

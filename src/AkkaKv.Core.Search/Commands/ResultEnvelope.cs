@@ -1,6 +1,6 @@
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Writes what surrounds the results in the reply of a query.</summary>
 internal static class ResultEnvelope

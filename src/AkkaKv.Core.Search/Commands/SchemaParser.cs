@@ -1,9 +1,9 @@
 using System.Text;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Parses the options and the schema of FT.CREATE, and the fields that FT.ALTER adds.</summary>
 internal static class SchemaParser

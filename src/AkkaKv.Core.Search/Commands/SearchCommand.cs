@@ -1,10 +1,10 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// A command on search indexes. It names no keys, so it needs permission for all keys with the prefixes of its index. That is checked when

@@ -1,8 +1,8 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The arguments of FT.SEARCH after the query.</summary>
 internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budget)

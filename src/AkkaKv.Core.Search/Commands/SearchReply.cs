@@ -1,7 +1,6 @@
-using AkkaKv.Core.Search;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Writes the reply of FT.SEARCH.</summary>
 internal sealed class SearchReply(SearchOptions options)

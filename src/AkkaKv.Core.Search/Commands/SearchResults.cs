@@ -1,9 +1,9 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Resolves the names in SORTBY and RETURN, and takes the rows of FT.SEARCH from the documents.</summary>
 internal sealed class SearchResults

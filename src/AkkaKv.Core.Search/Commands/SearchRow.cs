@@ -1,6 +1,6 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>A document in the result of FT.SEARCH, with all that a reply shows of it, and all that sorts it among other shards'.</summary>
 /// <param name="Version">The index of its last write, in the log of its shard.</param>

@@ -1,5 +1,5 @@
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;

@@ -1,6 +1,6 @@
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;

@@ -1,8 +1,7 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Staging;
+namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Finds the documents of an index in a staging area. An area only holds definitions. It never has a <see cref="LiveIndex"/>, because

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search.Expressions;

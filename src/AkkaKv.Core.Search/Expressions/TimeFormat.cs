@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Json;
 
 namespace AkkaKv.Core.Search.Expressions;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Geo;
-using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.RedisTypes.Geo;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 

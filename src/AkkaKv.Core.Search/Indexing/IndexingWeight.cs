@@ -1,5 +1,5 @@
 using System.Text;
-using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Json;
 
 namespace AkkaKv.Core.Search;
 

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Geo;
+using AkkaKv.Core.RedisTypes.Geo;
 
 namespace AkkaKv.Core.Search;
 

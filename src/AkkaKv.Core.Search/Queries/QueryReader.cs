@@ -123,7 +123,7 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     /// <summary>Takes the text between the quote that follows at once and the next one, with its escapes.</summary>
     public ReadOnlySpan<byte> TakeQuoted()
     {
-        var end = Operations.Json.JsonText.EndOfString(_text, At);
+        var end = Json.JsonText.EndOfString(_text, At);
         if (end < 0) Fail("the quote is not closed");
         return end < 0 ? [] : Take(end - At)[1..^1];
     }

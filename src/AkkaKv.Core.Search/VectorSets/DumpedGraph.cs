@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.VectorSets;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>
 /// The graph in a DUMP payload, which Redis searches as it is. It is connected, each link has its reverse, and it depends only on the data.

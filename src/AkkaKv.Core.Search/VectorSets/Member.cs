@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>The value of an element of a vector set: the stored vector, its norm as a float, and the attributes.</summary>
 internal readonly ref struct Member

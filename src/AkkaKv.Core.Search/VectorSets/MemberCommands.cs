@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 internal sealed class VRem() : VectorSetOperation(671, "VREM key element", "Removes an element from a vector set.", CommandFlags.WriteOnly)
 {

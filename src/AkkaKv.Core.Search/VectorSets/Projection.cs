@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.InteropServices;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>
 /// The matrix of REDUCE. As in Redis 8.8, the standard one is a corner of a Hadamard matrix: an entry is negative if its row and column

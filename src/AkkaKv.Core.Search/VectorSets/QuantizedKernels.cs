@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>Sums over two quantized vectors. They are sums of integers, so every instruction set gives the same result.</summary>
 internal static class QuantizedKernels

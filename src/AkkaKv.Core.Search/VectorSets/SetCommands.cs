@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 internal sealed class VCard() : VectorSetRead(
     676, "VCARD key", "Returns the number of elements in a vector set.", FastRead | CommandFlags.ReturnsSize)

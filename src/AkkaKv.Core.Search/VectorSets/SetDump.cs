@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>Redis's RDB encoding of a vector set. It does not hold the EF of VADD.</summary>
 /// <remarks>

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
-using AkkaKv.Core.Search;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>How a set stores the components of its vectors. The numbers are stored, and are those of Redis's RDB encoding.</summary>
 internal enum Quantization : byte

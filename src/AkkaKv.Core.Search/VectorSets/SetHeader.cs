@@ -1,7 +1,7 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>
 /// What a vector set stores beside its members. The first auxiliary element has the format, the input dimensions and the number of members

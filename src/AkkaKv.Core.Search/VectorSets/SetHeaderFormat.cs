@@ -2,7 +2,7 @@ using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>The auxiliary elements of a vector set, see <see cref="SetHeader"/>. Any combination of valid ones is valid.</summary>
 internal sealed class SetHeaderFormat : AuxiliaryFormat

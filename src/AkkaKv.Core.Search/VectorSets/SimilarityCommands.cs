@@ -1,9 +1,9 @@
-using AkkaKv.Core.Operations.VectorSets.Filtering;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search.VectorSets.Filtering;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>As in Redis, the arguments are not validated if the key is absent.</summary>
 internal sealed class VSim() : VectorSetRead(

@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations.VectorSets.Filtering;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search.VectorSets.Filtering;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>A search for the members of a set that are nearest to a vector.</summary>
 /// <param name="Vector">A stored vector in the set's format.</param>

@@ -1,7 +1,7 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>CAS lets Redis find the neighbours on another thread, and has no effect here.</summary>
 internal sealed class VAdd() : VectorSetOperation(

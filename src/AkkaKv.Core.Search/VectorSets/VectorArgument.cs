@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>Reads a vector in the arguments of a command: <c>FP32 blob</c> or <c>VALUES count value...</c>.</summary>
 internal static class VectorArgument

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>Base class of the commands on vector sets.</summary>
 internal abstract class VectorSetOperation(int code, string line, string summary, CommandFlags flags)

@@ -1,12 +1,13 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>Vector sets, see <see cref="VectorSetValue"/>. Redis has no ACL category for them.</summary>
 internal sealed class VectorSetType() : ModuleType(ItemType.VectorSet, "vectorset", SetDump.Version, Group, Categories.None)

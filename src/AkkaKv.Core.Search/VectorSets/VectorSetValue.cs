@@ -1,7 +1,7 @@
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.VectorSets;
+namespace AkkaKv.Core.Search.VectorSets;
 
 /// <summary>A vector set. The key of an element is four zero bytes and its name, so the tree is in the order of VRANGE.</summary>
 /// <param name="Elements">One element for each <see cref="Member"/>.</param>

@@ -1,6 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Sessions;

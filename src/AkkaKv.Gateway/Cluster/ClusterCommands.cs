@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.RedisTypes.Keys;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Cluster;

@@ -1,6 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Resp;
 

@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;

@@ -1,8 +1,8 @@
 using System.Text;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Keys;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.RedisTypes.Keys;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;

@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using AkkaKv.Core.State.Collections;
-using DocumentNode = AkkaKv.Core.Operations.Json.JsonNode;
+using DocumentNode = AkkaKv.Core.Json.JsonNode;
 using WorkBudget = AkkaKv.Core.Operations.WorkBudget;
-using JsonTree = AkkaKv.Core.Operations.Json.JsonTree;
+using JsonTree = AkkaKv.Core.Json.JsonTree;
 
 namespace AkkaKv.Server.Http;
 

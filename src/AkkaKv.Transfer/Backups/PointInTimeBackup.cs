@@ -1,6 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Storage;

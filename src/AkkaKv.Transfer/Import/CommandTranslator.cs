@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.RedisTypes.Strings;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
 

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 

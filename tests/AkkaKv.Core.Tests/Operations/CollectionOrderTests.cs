@@ -176,7 +176,7 @@ public sealed class CollectionOrderTests
         var mixed = new NameTree(default(HashValue).Put("id"u8, [], keepsOrder: true).Elements).Put("name"u8, []).Tree;
         _log.Do("HSET", "other", "f", "v");
         var header = new CollectionHeader(
-            [.. "k"u8], new Core.Operations.Hashes.HashType(), _log.State.AppliedIndex, Item.NoExpiry, Elements: 2, AuxiliaryCount: 0);
+            [.. "k"u8], new Core.RedisTypes.Hashes.HashType(), _log.State.AppliedIndex, Item.NoExpiry, Elements: 2, AuxiliaryCount: 0);
         Assert.True(_log.State.OpenForRestore(0).TryRestore(header, mixed, null));
         var restore = new TestRestore(1, ["REPLACE"], TestRestore.RecordsOf(_log.State, fragmentElements));
         var verifier = SnapshotReader.Verifying(StateDigest.Of(_log.State));

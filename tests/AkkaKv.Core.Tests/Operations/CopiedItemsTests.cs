@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Hashes;
+using AkkaKv.Core.RedisTypes.Hashes;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.State;

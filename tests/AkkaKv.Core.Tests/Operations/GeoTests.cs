@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Geo;
+using AkkaKv.Core.RedisTypes.Geo;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;

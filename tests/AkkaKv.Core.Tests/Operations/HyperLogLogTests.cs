@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.RedisTypes.Strings;
 using AkkaKv.Core.Tests.State;
 using static AkkaKv.Core.Tests.State.TestLog;
 

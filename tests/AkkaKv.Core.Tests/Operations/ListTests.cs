@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Lists;
+using AkkaKv.Core.RedisTypes.Lists;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.State;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Probabilistic;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;

@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Search.VectorSets.Filtering;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;

@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
-using AkkaKv.Core.Operations.VectorSets;
+using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.State;

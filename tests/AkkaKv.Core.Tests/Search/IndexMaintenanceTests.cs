@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;

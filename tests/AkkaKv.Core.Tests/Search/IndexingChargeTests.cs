@@ -1,5 +1,5 @@
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;

@@ -1,5 +1,5 @@
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 
 namespace AkkaKv.Core.Tests.Search;
 

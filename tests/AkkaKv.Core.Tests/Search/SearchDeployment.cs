@@ -1,7 +1,7 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.Sharding;
 using AkkaKv.Core.Tests.State;

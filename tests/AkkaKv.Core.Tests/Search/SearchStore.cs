@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;

@@ -1,6 +1,6 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 

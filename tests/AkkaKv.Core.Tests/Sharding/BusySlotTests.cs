@@ -1,5 +1,6 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Probabilistic;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;

@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.DataTypes;
-using AkkaKv.Core.Operations.Hashes;
-using AkkaKv.Core.Operations.SortedSets;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Hashes;
+using AkkaKv.Core.RedisTypes.SortedSets;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 

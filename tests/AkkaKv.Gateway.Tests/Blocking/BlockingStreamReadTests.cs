@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Tests.Routing;

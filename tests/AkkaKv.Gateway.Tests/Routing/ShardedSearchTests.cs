@@ -1,6 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;

@@ -1,7 +1,8 @@
 using System.Text;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
-using AkkaKv.Core.Operations.Sketches;
+using AkkaKv.Core.Probabilistic;
+using AkkaKv.Core.Probabilistic.Sketches;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.RedisTypes.Sets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;

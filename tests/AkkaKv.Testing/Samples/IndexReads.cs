@@ -1,6 +1,6 @@
 using System.Buffers;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Testing;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// A table of names inside a shared tree, ordered by their bytes. Each name has a fixed-length record, and a number by which other elements

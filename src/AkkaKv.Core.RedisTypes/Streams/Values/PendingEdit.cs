@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.State.Collections;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// Changes to the pending entries list of a consumer group, with at most one change per id. They are applied in batches, so that the

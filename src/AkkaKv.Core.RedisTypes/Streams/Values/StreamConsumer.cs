@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>A consumer in a consumer group. Times are in Unix milliseconds.</summary>
 /// <param name="Number">The number of the consumer within its group.</param>

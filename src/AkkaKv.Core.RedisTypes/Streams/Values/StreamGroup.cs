@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// A consumer group of a stream. Each entry is delivered to one consumer and stays pending until it is acknowledged. The value is

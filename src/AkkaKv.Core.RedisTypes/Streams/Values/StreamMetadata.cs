@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>The state of a stream other than its entries.</summary>
 /// <param name="Last">The highest id ever added or set by XSETID. The next entry must have a higher one.</param>

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// The rules of <see cref="ItemValidator"/> for streams. Stream commands assume that groups, consumers and pending entries refer to each

@@ -1,4 +1,7 @@
-namespace AkkaKv.Core.State.Collections;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// A Redis stream: entries ordered by id, and consumer groups. The key survives the removal of its last entry, so that ids and group

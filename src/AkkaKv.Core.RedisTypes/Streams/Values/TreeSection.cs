@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State.Collections;
+namespace AkkaKv.Core.RedisTypes.Streams;
 
 /// <summary>
 /// The elements of a tree that share a key prefix, treated as a tree of their own. One tree can thus hold data of several kinds and owners:

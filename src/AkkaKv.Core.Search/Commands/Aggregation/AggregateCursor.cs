@@ -1,6 +1,6 @@
 using AkkaKv.Core.Modules;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The options of WITHCURSOR.</summary>
 /// <param name="Count">The most rows of a reply.</param>

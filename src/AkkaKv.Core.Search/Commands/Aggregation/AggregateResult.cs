@@ -1,8 +1,9 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The rows of an aggregation, as RESP3 maps in one array. It is immutable, and refers to no document.</summary>
 internal sealed class AggregateResult

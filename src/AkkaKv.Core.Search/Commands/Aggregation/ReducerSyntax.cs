@@ -1,8 +1,9 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Parses <c>function count argument ... [AS name]</c> after REDUCE.</summary>
 internal static class ReducerSyntax

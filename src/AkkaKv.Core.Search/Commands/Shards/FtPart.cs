@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// Executes a <see cref="ShardedRead"/> for those of some slots that this shard serves (rule S8). The reply is one string, which begins

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.Sharding;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Encodes a shard's part of a result as varints, doubles, and strings with their lengths. It charges for what it holds.</summary>
 internal sealed class PartWriter(WorkBudget budget)

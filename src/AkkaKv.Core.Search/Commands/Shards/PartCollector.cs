@@ -1,9 +1,9 @@
 using System.Text;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// Collects the parts of one <see cref="ShardedRead"/> until they cover every slot exactly once (rule S8). Its host asks the shards in

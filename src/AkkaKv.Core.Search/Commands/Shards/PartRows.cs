@@ -1,8 +1,8 @@
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// Takes the rows of an aggregation from the shards to the asking server. A row travels with the distance and the version of its document,

@@ -1,9 +1,9 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Search;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Search;
+namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// A client's read of an index. In a deployment, each shard writes a part of the result, and the client's server merges them (rule S8).

@@ -1,6 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
 
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>A parsed FILTER, for one command.</summary>
 /// <param name="steps">The tokens in postfix order.</param>

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>
 /// Finds a member of the JSON object in the attributes. Like Redis, it reads only as far as that member, and checks little of what it

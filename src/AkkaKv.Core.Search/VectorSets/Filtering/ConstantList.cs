@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>A list in a filter, sorted for binary searches. As with <c>==</c>, only two texts are compared as text.</summary>
 /// <remarks>The charge for sorting depends on sizes, not on the comparisons made, which could differ between runtimes.</remarks>

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Text;
+using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>Divides a filter into tokens. After a failure, <see cref="Position"/> is where Redis reports it.</summary>
 internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>Parses the FILTER of VSIM, by bringing its tokens into postfix order.</summary>
 /// <remarks>

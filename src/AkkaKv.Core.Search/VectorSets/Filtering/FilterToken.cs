@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>The binary operators come last, in the order of their precedence.</summary>
 internal enum FilterTokenKind : byte

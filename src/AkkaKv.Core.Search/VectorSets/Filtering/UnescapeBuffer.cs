@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
 /// <summary>
 /// Holds the strings of one member's attributes without their escapes. Each is at the offset that it has in the attributes, so the memory

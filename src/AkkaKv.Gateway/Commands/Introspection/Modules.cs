@@ -1,7 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.VectorSets;
+using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands.Introspection;

@@ -1,6 +1,6 @@
 using System.Text;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;

@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations.Rdb;
-using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;

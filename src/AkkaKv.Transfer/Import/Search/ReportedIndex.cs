@@ -1,6 +1,6 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;

@@ -1,7 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations.Json;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
 
 namespace AkkaKv.Core.Tests.Operations.Json;
 

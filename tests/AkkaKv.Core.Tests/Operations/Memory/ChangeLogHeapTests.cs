@@ -1,6 +1,6 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Core.Tests.State;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
