@@ -56,7 +56,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
         var elementsMax = ElementsPerWork * Math.Min(limits.WorkMax, long.MaxValue / ElementsPerWork);
         var budget = new WorkBudget(elementsMax, 2 * Math.Min(limits.UnpackedBytesMax, int.MaxValue));
         using var converted = new JsonBuffer(budget);
-        var isConverted = version == TextVersion || new CborConverter(converted, budget, limits.Rules).TryConvert(text);
+        var isConverted = version == TextVersion || new CborConverter(converted, budget, limits.Features).TryConvert(text);
         var error = JsonParser.Parse(version == TextVersion ? text : converted.Written, budget, out var value);
         var elements = JsonSplitter.Build(value.Text, budget);
         if (budget.IsExhausted) fields.Fail(LegacyErrors.TooMuchWork);

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The versions of the replicated state machine (rule R22). An entry is applied by the <c>Rules</c> of the level that the log had
+/// The versions of the replicated state machine (rule R22). An entry is applied by the <c>Features</c> of the level that the log had
 /// reached before it.
 /// </summary>
 internal static class FeatureLevel
@@ -22,7 +22,7 @@ internal static class FeatureLevel
     /// <summary>The level of release 0.3.0.</summary>
     public const int V6 = 6;
 
-    /// <summary>The level of release 0.4.0. Its rules may change until that is released.</summary>
+    /// <summary>The level of release 0.4.0. Its features may change until that is released.</summary>
     public const int V7 = 7;
 
     /// <summary>The highest level that this build supports.</summary>

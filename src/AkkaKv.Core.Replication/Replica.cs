@@ -293,7 +293,7 @@ internal sealed class Replica : IReplicaView
     public void ChangeMembers(ChangeMembers request)
     {
         var problem = !_status.Last.Ready ? "this server is not ready"
-            : !State.Rules.HasRosters ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
+            : !State.Features.HasRosters ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
             : request.Change.FindProblem(_rosters.Committed, _leader.Working);
         if (problem is null) ToLeader(new Message.ChangeRoster(_acceptor.Promised, request.Change));
         request.Done(problem);

@@ -43,7 +43,7 @@ internal sealed class GatewayContext
     {
         (View, KeyValue, Time) = (view, keyValue, settings.Time);
         Clients = new ClientRegistry(Time);
-        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
+        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Features.At(level)))];
         UsersMonitor = new UsersMonitor(view, keyValue, 2 * settings.RequestTimeout);
         ClientMemory = new ClientMemory(settings, Clients);
         Runtime = new RuntimeSettings(settings);
@@ -183,7 +183,7 @@ internal sealed class GatewayContext
 
     /// <summary>Returns the error for a request that is invalid under the current limits and feature level; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
-        operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Rules);
+        operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Features);
 
     /// <summary>Counts the memory of the parts that queries have received from shards, and returns the sum.</summary>
     public long AddPartBytes(long change)

@@ -192,11 +192,11 @@ internal sealed record GatewaySettings
     };
 
     /// <summary>Returns these settings with the limits of a feature level. Below level 3 a command must fit into one entry.</summary>
-    public GatewaySettings Under(Rules rules) => rules.HasConfigurableLimits ? this : this with
+    public GatewaySettings Under(Features features) => features.HasConfigurableLimits ? this : this with
     {
         ArgumentsMax = Limits.OrdinaryArgumentsMax,
-        ValueBytesMax = rules.HasLargeCommands ? ValueBytesMax : Limits.ValueBytesWithoutUploads(ValueBytesMax),
-        TransactionBytesMax = rules.HasLargeCommands ? TransactionBytesMax : Limits.TransactionWorkBytesMax,
+        ValueBytesMax = features.HasLargeCommands ? ValueBytesMax : Limits.ValueBytesWithoutUploads(ValueBytesMax),
+        TransactionBytesMax = features.HasLargeCommands ? TransactionBytesMax : Limits.TransactionWorkBytesMax,
     };
 
     /// <summary>Returns these settings with buffers for the longest request and reply that <c>max-command-memory</c> allows.</summary>

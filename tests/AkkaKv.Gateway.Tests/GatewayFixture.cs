@@ -114,7 +114,7 @@ internal sealed class GatewayFixture : IDisposable
     public void AssertLogIsValidAt(int level)
     {
         lock (Replica.Entries)
-            Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), Rules.At(level))));
+            Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), Features.At(level))));
     }
 
     /// <summary>Returns the number of blocked clients that INFO reports.</summary>

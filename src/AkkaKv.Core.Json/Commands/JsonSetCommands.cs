@@ -90,7 +90,7 @@ internal sealed class JsonSet() : JsonPutCommand(
     protected override string? Run(ref Execution x, WorkBudget budget)
     {
         ReadOptions(x.Arguments, out var condition, out var format);
-        if ((Parse(x, 2, budget, out var path, out var value) ?? format?.RoundArrays(ref value, budget, x.Rules)) is { } invalid)
+        if ((Parse(x, 2, budget, out var path, out var value) ?? format?.RoundArrays(ref value, budget, x.Features)) is { } invalid)
             return invalid;
         var target = x.LookupForWrite(x[1], path.IsRoot ? ItemAccess.View : ItemAccess.Open);
         if (Open(target.Item, path, budget, out var document) is { } wrongType) return wrongType;

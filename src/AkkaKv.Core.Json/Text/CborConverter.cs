@@ -6,7 +6,7 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.Json;
 
 /// <summary>Turns the CBOR in which Redis 8.8 saves a document into JSON. Arrays of numbers are typed arrays (RFC 8746).</summary>
-internal readonly struct CborConverter(JsonBuffer output, WorkBudget budget, Rules rules)
+internal readonly struct CborConverter(JsonBuffer output, WorkBudget budget, Features features)
 {
     /// <summary>The cost of a data item, in visited elements.</summary>
     private const int ItemCost = 8;
@@ -39,7 +39,7 @@ internal readonly struct CborConverter(JsonBuffer output, WorkBudget budget, Rul
             case CborReaderState.Tag:
                 return TryWriteNumbers((ulong)reader.ReadTag(), reader.ReadDefiniteLengthByteString().Span);
             case CborReaderState.HalfPrecisionFloat or CborReaderState.SinglePrecisionFloat or CborReaderState.DoublePrecisionFloat:
-                return FloatFormat.Double.TryWrite(reader.ReadDouble(), output, budget, rules);
+                return FloatFormat.Double.TryWrite(reader.ReadDouble(), output, budget, features);
             case CborReaderState.TextString:
                 JsonString.Write(reader.ReadDefiniteLengthTextStringBytes().Span, output);
                 return true;
@@ -116,7 +116,7 @@ internal readonly struct CborConverter(JsonBuffer output, WorkBudget budget, Rul
         };
 
         // Redis prints fewer digits for a whole array, but its paths, filters and arithmetic see the exact number.
-        if (format is not null) return (rules.KeepsPackedFloats ? FloatFormat.Double : format).TryWrite(real, output, budget, rules);
+        if (format is not null) return (features.KeepsPackedFloats ? FloatFormat.Double : format).TryWrite(real, output, budget, features);
         JsonNumber.Of((Int128)new BigInteger(bytes, isUnsigned: tag < 72)).Write(output);
         return true;
     }

@@ -27,20 +27,20 @@ internal sealed record FloatFormat(string Name, int Bits, Func<double, double> R
     }
 
     /// <summary>Rounds all arrays in a value that hold only numbers. Returns the error reply, or null.</summary>
-    public string? RoundArrays(ref JsonLiteral value, WorkBudget budget, Rules rules)
+    public string? RoundArrays(ref JsonLiteral value, WorkBudget budget, Features features)
     {
         using var output = new JsonBuffer(budget);
-        if (!TryWrite(new JsonTree(default, budget), value.Node, output, rules)) return $"ERR value out of range for {Name}";
+        if (!TryWrite(new JsonTree(default, budget), value.Node, output, features)) return $"ERR value out of range for {Name}";
         if (budget.Allocate(output.Length)) value = value with { Text = output.Written.ToArray() };
         return null;
     }
 
     /// <summary>Rounds a number to this format, and writes what Redis prints for that. Returns false if it is out of range.</summary>
-    public bool TryWrite(double value, JsonBuffer output, WorkBudget budget, Rules rules)
+    public bool TryWrite(double value, JsonBuffer output, WorkBudget budget, Features features)
     {
         var rounded = Round(value);
         if (!double.IsFinite(rounded)) return false;
-        var printed = rules.KeepsPackedFloats ? Shorten(rounded, budget) : LegacyFloats.Shorten(rounded, this, budget);
+        var printed = features.KeepsPackedFloats ? Shorten(rounded, budget) : LegacyFloats.Shorten(rounded, this, budget);
         budget.Visit(JsonNumber.Cost);
         JsonNumber.Of(printed).Write(output);
         return true;
@@ -89,7 +89,7 @@ internal sealed record FloatFormat(string Name, int Bits, Func<double, double> R
         return value;
     }
 
-    private bool TryWrite(JsonTree reader, in JsonNode node, JsonBuffer output, Rules rules)
+    private bool TryWrite(JsonTree reader, in JsonNode node, JsonBuffer output, Features features)
     {
         if (!node.IsContainer)
         {
@@ -102,7 +102,7 @@ internal sealed record FloatFormat(string Name, int Bits, Func<double, double> R
         foreach (var child in reader.ChildrenOf(node))
         {
             output.Separate().Add(child.Prefix);
-            if (!(holdsNumbers ? TryWrite(child.Number.Real, output, reader.Budget, rules) : TryWrite(reader, child, output, rules)))
+            if (!(holdsNumbers ? TryWrite(child.Number.Real, output, reader.Budget, features) : TryWrite(reader, child, output, features)))
                 return false;
         }
 

@@ -56,7 +56,7 @@ internal abstract class SparseOperation(int code, string group, string line, str
 
         // A rollback runs backwards, so it restores the bytes before it lets readers see the old item again.
         undoLog.Record(writer.RollBack);
-        undoLog.Reserve(writer.JournalBytes + (x.Rules.ChargesTemporaryMemory ? SparseWriter.OwnBytes : 0));
+        undoLog.Reserve(writer.JournalBytes + (x.Features.ChargesTemporaryMemory ? SparseWriter.OwnBytes : 0));
     }
 
     /// <summary>Writes a name and a number of an INFO command's map.</summary>
@@ -120,8 +120,8 @@ internal abstract class SparseOperation(int code, string group, string line, str
         if (draft.TrySettle(ref x.Budget)) return draft;
 
         // Without its reply, the command may be within its budget again.
-        if (x.Rules.ChargesTemporaryMemory && (x.Budget.IsOutOfMemory || x.Reply.IsTooLong)) x.Budget.RefuseForMemory();
-        else if (x.Rules.ChargesTemporaryMemory) x.Budget.RefuseAsTooLarge();
+        if (x.Features.ChargesTemporaryMemory && (x.Budget.IsOutOfMemory || x.Reply.IsTooLong)) x.Budget.RefuseForMemory();
+        else if (x.Features.ChargesTemporaryMemory) x.Budget.RefuseAsTooLarge();
         x.Reply.Truncate(replyStart);
         return null;
     }

@@ -109,7 +109,7 @@ internal static class GeoReplies
         x.Reply.Array(2);
         foreach (var degrees in (ReadOnlySpan<double>)[coordinates.Longitude, coordinates.Latitude])
         {
-            if (!x.Rules.HasCorrectedCommands) LegacyGeo.WriteDegrees(x.Reply, degrees);
+            if (!x.Features.HasCorrectedCommands) LegacyGeo.WriteDegrees(x.Reply, degrees);
             else x.Reply.Double(degrees);
         }
     }

@@ -28,7 +28,7 @@ internal sealed class FieldExpiryFormat : AuxiliaryFormat
     }
 
     public override bool TryAdd(
-        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Rules rules, ref ICollectionIndex? index)
+        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Features features, ref ICollectionIndex? index)
     {
         var times = (index as FieldExpiryIndex)?.Times ?? default;
         using var edit = new ScoreIndexEdit(times, count);

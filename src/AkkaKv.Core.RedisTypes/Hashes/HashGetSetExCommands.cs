@@ -86,7 +86,7 @@ internal sealed class HSetEx() : Operation(
             return;
         }
 
-        hash = hash.Put(fields, x.Rules.OrdersSmallCollections);
+        hash = hash.Put(fields, x.Features.OrdersSmallCollections);
         if (options.Expiry.Kind != ExpiryKind.Keep)
             hash = hash.Expire(fields, step: 2, options.Expiry.Kind == ExpiryKind.None ? Item.NoExpiry : options.Expiry.Resolve(x.Now));
         x.Write(target, hash, fields.Count / 2);

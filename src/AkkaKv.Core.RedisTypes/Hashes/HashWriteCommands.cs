@@ -40,8 +40,8 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
         var pairs = x.Arguments.From(2);
         if (!x.TryAdmitEdit(target, pairs.Count / 2, hash.Trees)) return false;
         hash = pairs.Count == 2
-            ? hash.Put(pairs[0], pairs[1], Item.NoExpiry, writer, x.Rules.OrdersSmallCollections)
-            : hash.Put(pairs, x.Rules.OrdersSmallCollections, writer).Expire(pairs, step: 2, Item.NoExpiry);
+            ? hash.Put(pairs[0], pairs[1], Item.NoExpiry, writer, x.Features.OrdersSmallCollections)
+            : hash.Put(pairs, x.Features.OrdersSmallCollections, writer).Expire(pairs, step: 2, Item.NoExpiry);
         x.Write(target, hash, (x.Count - 2) / 2);
         added = hash.Count - before;
         return true;
@@ -58,7 +58,7 @@ internal sealed class HSetNx() : Operation(
     {
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var isNew = !hash.Find(x[2]).IsFound;
-        if (isNew) x.Write(target, hash.Put(x[2], x[3], Item.NoExpiry, writer, x.Rules.OrdersSmallCollections), 1);
+        if (isNew) x.Write(target, hash.Put(x[2], x[3], Item.NoExpiry, writer, x.Features.OrdersSmallCollections), 1);
         x.Reply.Integer(isNew ? 1 : 0);
     }
 }
@@ -104,7 +104,7 @@ internal sealed class HIncrBy() : Operation(
         }
 
         Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
-        x.Write(target, hash.WithSum(x[2], IntegerText.Format(sum, text), writer, x.Rules), 1);
+        x.Write(target, hash.WithSum(x[2], IntegerText.Format(sum, text), writer, x.Features), 1);
         x.Reply.Integer(sum);
     }
 }
@@ -136,7 +136,7 @@ internal sealed class HIncrByFloat() : Operation(
         }
 
         var text = DecimalText.Format(sum);
-        x.Write(target, hash.WithSum(x[2], text, writer, x.Rules), 1);
+        x.Write(target, hash.WithSum(x[2], text, writer, x.Features), 1);
         x.Reply.Bulk(text);
     }
 }
@@ -144,10 +144,11 @@ internal sealed class HIncrByFloat() : Operation(
 file static class FieldIncrements
 {
     /// <summary>Returns the hash with the result of an increment. A field that existed keeps its expiry.</summary>
-    public static HashValue WithSum(this HashValue hash, ReadOnlySpan<byte> field, ReadOnlySpan<byte> sum, TreeWriter writer, Rules rules)
+    public static HashValue WithSum(
+        this HashValue hash, ReadOnlySpan<byte> field, ReadOnlySpan<byte> sum, TreeWriter writer, Features features)
     {
         var expireAt = hash.ExpiryOf(field);
-        if (expireAt <= hash.Timestamp && rules.IncrementsExpiredFields) expireAt = Item.NoExpiry;
-        return hash.Put(field, sum, expireAt, writer, rules.OrdersSmallCollections);
+        if (expireAt <= hash.Timestamp && features.IncrementsExpiredFields) expireAt = Item.NoExpiry;
+        return hash.Put(field, sum, expireAt, writer, features.OrdersSmallCollections);
     }
 }

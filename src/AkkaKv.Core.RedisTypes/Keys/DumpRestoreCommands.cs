@@ -23,8 +23,10 @@ internal sealed class Restore() : Operation(
     "Creates a key from a DUMP payload.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.GrowsValue, KeySpec.One)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        rules.HasCorrectedCommands ? CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], rules) : base.CheckAt(rules, arguments);
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        features.HasCorrectedCommands
+            ? CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], features)
+            : base.CheckAt(features, arguments);
 
     internal static string? CheckOptions(RequestArguments arguments) => RestoreOptions.Read(arguments).Error;
 

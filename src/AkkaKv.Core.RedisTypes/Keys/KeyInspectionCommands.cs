@@ -68,7 +68,7 @@ internal sealed class ObjectDetails() : Operation(
     private static void WriteUsage(ref Execution x, Item item, bool wantsFrequency)
     {
         var isByFrequency = x.Read.Inputs.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
-        if (x.IsInLog) x.Reply.Error(x.Rules.UsesLegacyErrors ? LegacyErrors.UsageInLog : InLogError(wantsFrequency));
+        if (x.IsInLog) x.Reply.Error(x.Features.UsesLegacyErrors ? LegacyErrors.UsageInLog : InLogError(wantsFrequency));
         else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.Read.Inputs.UsageClock));
         else if (wantsFrequency) x.Reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + PolicyNote);
         else if (isByFrequency) x.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + PolicyNote);

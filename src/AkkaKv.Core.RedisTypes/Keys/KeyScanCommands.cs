@@ -11,7 +11,7 @@ internal sealed class AllKeys() : Operation(
     51, "generic", "KEYS pattern", "Returns all keys that match a pattern, from a point-in-time view.",
     CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.IteratesKeys, KeySpec.WholeStore)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1], rules);
+    internal override string? CheckAt(Features features, RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1], features);
 
     internal override void Run(ref Execution x)
     {
@@ -42,14 +42,15 @@ internal sealed class Scan() : Operation(
     /// <summary>The further memory for the <see cref="KeyItem"/> of a record with a short key.</summary>
     private const int BytesPerCopy = 160;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE", rules).Error;
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        ScanOptions.Read(arguments, 1, "TYPE", features).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = ScanOptions.Read(x.Arguments, 1, "TYPE", Rules.Current);
+        var options = ScanOptions.Read(x.Arguments, 1, "TYPE", Features.Current);
         var count = options.CountIn(x);
         var visited = Math.Min(count, x.CountKeys());
-        var bytesPerKey = BytesPerKey + (x.Rules.EstimatesRecords ? BytesPerCopy : 0);
+        var bytesPerKey = BytesPerKey + (x.Features.EstimatesRecords ? BytesPerCopy : 0);
         if (!x.Budget.TryAdmit(ElementReplies.WorkOfLookup * visited, bytesPerKey * visited)) return;
         var items = new List<Item>();
         var next = x.Scan(options.Cursor, count, items, x.Budget.HeapLeft / 4);

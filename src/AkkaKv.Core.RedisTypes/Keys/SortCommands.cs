@@ -60,7 +60,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         if (!TryOpen(ref x, out var type, out var elements)) return;
         var options = Read(x.Arguments);
-        if (x.Rules.OrdersUnsortedSets) options = options.WithNoSortRules(type == ItemType.Set && (options.Store > 0 || x.IsInScript));
+        if (x.Features.OrdersUnsortedSets) options = options.WithNoSortRules(type == ItemType.Set && (options.Store > 0 || x.IsInScript));
         var (start, end) = options.Limit((int)elements.Count);
         var work = !options.Sorts ? end - start : WorkOfSorting * elements.Count;
         if (options.Sorts && options.By > 0) work += elements.Count * SortPattern.WorkOf(x[options.By]);
@@ -71,7 +71,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         if (!x.Budget.TryHold(memoryBytes)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read. Redis never reverses a set's.
-        var isListedSet = !options.Sorts && type == ItemType.Set && x.Rules.OrdersSmallCollections;
+        var isListedSet = !options.Sorts && type == ItemType.Set && x.Features.OrdersSmallCollections;
         if (isListedSet) elements = x.InListingOrder(new SetValue(elements)).Elements;
         var isBackward = !options.Sorts && options.IsReversed && !isListedSet;
         var sorted = new SortedElement[count];
@@ -119,7 +119,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
                 || SortPattern.TryResolve(ref x, ref inputs, x[options.By], element.Text, out element.Weight);
             if (x.Budget.IsRefused) return false;
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
-            if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Rules, out element.Number)) continue;
+            if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Features, out element.Number)) continue;
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }
@@ -127,8 +127,8 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         return x.Budget.TryChargeElements(WorkOfSorting * comparisonWork);
     }
 
-    private static bool TryParse(ReadOnlySpan<byte> weight, Rules rules, out double number) =>
-        rules.AcceptsAllSpellings ? FloatText.TryParse(weight, out number) : FloatText.TryParseDecimal(weight, out number);
+    private static bool TryParse(ReadOnlySpan<byte> weight, Features features, out double number) =>
+        features.AcceptsAllSpellings ? FloatText.TryParse(weight, out number) : FloatText.TryParseDecimal(weight, out number);
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
     {
@@ -142,7 +142,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         var gets = Math.Max(1, options.Gets.Count);
         var (begin, bytes) = (x.Reply.Length, 0L);
-        var bytesMax = x.Rules.HasLargeCommands ? x.Budget.MemoryLeft : Limits.OrdinaryMemoryBytesMax;
+        var bytesMax = x.Features.HasLargeCommands ? x.Budget.MemoryLeft : Limits.OrdinaryMemoryBytesMax;
         var list = options.Store > 0 ? new TreeBuilder() : null;
         if (list is null) x.Reply.Array(elements.Length * gets);
         for (var i = 0; i < elements.Length * gets && !x.Budget.IsExceeded; i++)

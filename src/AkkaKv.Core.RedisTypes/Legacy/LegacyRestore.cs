@@ -10,5 +10,5 @@ namespace AkkaKv.Core.RedisTypes.Legacy;
 internal sealed class LegacyRestore : LegacyCommand
 {
     public override string? Check(Operation corrected, RequestArguments arguments) =>
-        Restore.CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], Rules.V2);
+        Restore.CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], Features.V2);
 }

@@ -13,15 +13,15 @@ namespace AkkaKv.Core.RedisTypes.Legacy;
 /// </summary>
 internal sealed class LegacySpelling : ILegacySpelling
 {
-    public string? Check(Operation operation, Rules rules, RequestArguments arguments) => operation switch
+    public string? Check(Operation operation, Features features, RequestArguments arguments) => operation switch
     {
         SetOperation when FirstRepeatOfSet(arguments) > 0 => Errors.Syntax,
         MSetEx when RespNumber.TryParse(arguments[1], out var pairs) && pairs > 0 && pairs < arguments.Count / 2
             && SetOptions.Read(arguments, 2 + (2 * (int)pairs), operation.Name, isSingleKey: false).FirstRepeat > 0 => Errors.Syntax,
         GetEx when arguments.Count > (arguments.Count > 2 && arguments.Is(2, "PERSIST"u8) ? 3 : 4) =>
             operation.CheckAsCorrected(arguments.Slice(0, 4)) ?? Errors.Syntax,
-        { Group: "sorted-set" or "geo" } => CheckNumbers(operation, rules, arguments, IsNewFloat),
-        { Group: "stream" } => CheckNumbers(operation, rules, arguments, IsNewId),
+        { Group: "sorted-set" or "geo" } => CheckNumbers(operation, features, arguments, IsNewFloat),
+        { Group: "stream" } => CheckNumbers(operation, features, arguments, IsNewId),
         _ => null,
     };
 
@@ -35,7 +35,8 @@ internal sealed class LegacySpelling : ILegacySpelling
     /// Checks a copy in which every new spelling is made invalid. That needs no knowledge of the command's syntax: a key or a member stays
     /// valid with another character at its end, and a number gets the error that it always had.
     /// </summary>
-    private static string? CheckNumbers(Operation operation, Rules rules, RequestArguments arguments, Func<ReadOnlySpan<byte>, bool> isNew)
+    private static string? CheckNumbers(
+        Operation operation, Features features, RequestArguments arguments, Func<ReadOnlySpan<byte>, bool> isNew)
     {
         var first = 1;
         while (first < arguments.Count && !isNew(arguments[first])) first++;
@@ -43,7 +44,7 @@ internal sealed class LegacySpelling : ILegacySpelling
 
         var copy = new OwnedArguments();
         for (var i = 0; i < arguments.Count; i++) copy.Add(i >= first && isNew(arguments[i]) ? [.. arguments[i], (byte)'?'] : arguments[i]);
-        var error = operation.CheckAt(rules, copy.Arguments);
+        var error = operation.CheckAt(features, copy.Arguments);
 
         // XCLAIM quotes the first argument that is neither an id nor an option.
         for (var i = first; i < arguments.Count && error?.EndsWith("?'", StringComparison.Ordinal) == true; i++)

@@ -104,7 +104,7 @@ internal sealed class LTrim() : Operation(
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var (start, end) = x.Arguments.Range(list, 2);
         if (end - start < list.Count) x.Write(target, list.Between(start, end), 1);
-        else if (target.Item is not null && x.Rules.HasCorrectedCommands) x.Write(target, list, 1); // As in Redis, WATCH sees it.
+        else if (target.Item is not null && x.Features.HasCorrectedCommands) x.Write(target, list, 1); // As in Redis, WATCH sees it.
         x.Reply.Ok();
     }
 }

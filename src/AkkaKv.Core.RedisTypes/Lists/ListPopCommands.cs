@@ -145,7 +145,7 @@ internal static class ListEnds
 
     /// <summary>Stores a list after a pop, which is one cut however many elements it removes. Below level 3 each is charged.</summary>
     public static void WriteRemaining(this ref Execution x, scoped in WriteTarget target, ListValue remaining, long count) =>
-        x.Write(target, remaining, x.Rules.HasCorrectedCommands ? Math.Min(count, 1) : count);
+        x.Write(target, remaining, x.Features.HasCorrectedCommands ? Math.Min(count, 1) : count);
 
     /// <summary>Replies with <paramref name="count"/> elements, starting from one end.</summary>
     public static void WriteElements(this ref Execution x, ListValue list, long count, bool isLeft)

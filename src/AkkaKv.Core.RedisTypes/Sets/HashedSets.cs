@@ -19,7 +19,7 @@ internal struct HashedSets
     public bool TryConvert(ref Execution x, SetValue set, out SetValue hashed)
     {
         hashed = set;
-        if (!x.Rules.OrdersSmallCollections || !set.Members.IsSequenced) return true;
+        if (!x.Features.OrdersSmallCollections || !set.Members.IsSequenced) return true;
         hashed = new SetValue(set.Members.ToHashed());
         _bytes += set.Elements.Bytes;
         return x.Budget.TryChargeElements(WorkOfSet + (WorkOfMember * set.Count)) && x.Budget.TryAdmitMore(_bytes, set.Elements.Bytes);

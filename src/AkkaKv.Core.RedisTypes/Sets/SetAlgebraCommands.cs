@@ -98,7 +98,7 @@ file static class SetCombiner
         // An intersection only needs to iterate over the smallest set.
         if (operation == SetOperator.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
         var areInOthers = operation == SetOperator.Intersection;
-        if (operation != SetOperator.Union && x.Rules.OrdersSmallCollections && sets[0].Members.IsSequenced)
+        if (operation != SetOperator.Union && x.Features.OrdersSmallCollections && sets[0].Members.IsSequenced)
         {
             if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * sets[0].Count * sets.Length)) return false;
             result = SetAlgebra.ChooseInOrder(x.InListingOrder(sets[0]), sets.AsSpan(1), areInOthers, limit);
@@ -130,7 +130,7 @@ file static class SetCombiner
     /// <summary>Gives a small result the order that its members have in their source sets. Returns false after a refusal.</summary>
     private static bool TryOrder(this ref Execution x, ref SetValue result, ReadOnlySpan<SetValue> sources)
     {
-        if (!x.Rules.OrdersSmallCollections || result.IsEmpty || result.Count > NameMap.SequencedMembersMax) return true;
+        if (!x.Features.OrdersSmallCollections || result.IsEmpty || result.Count > NameMap.SequencedMembersMax) return true;
         if (result.SortIntegers() is not null) return true;
         var (ordered, count) = (default(SetValue), result.Count);
         for (var i = 0; i < sources.Length && ordered.Count < count; i++)

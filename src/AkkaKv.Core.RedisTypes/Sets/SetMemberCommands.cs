@@ -13,7 +13,7 @@ internal sealed class SAdd() : Operation(
         if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
         if (!x.TryAdmitEdit(target, x.Count - 2)) return;
         var before = set.Count;
-        set = set.Add(x.Arguments.From(2), x.Rules.OrdersSmallCollections, writer);
+        set = set.Add(x.Arguments.From(2), x.Features.OrdersSmallCollections, writer);
         x.Write(target, set, set.Count - before);
         x.Reply.Integer(set.Count - before);
     }
@@ -54,7 +54,7 @@ internal sealed class SMove() : Operation(
             x.Event = "srem";
             x.Write(source, new SetValue(member.Remove()), 1);
             x.Event = "sadd";
-            if (!to.Has(x[3])) x.Write(target, to.Add(x[3], x.Rules.OrdersSmallCollections), 1);
+            if (!to.Has(x[3])) x.Write(target, to.Add(x[3], x.Features.OrdersSmallCollections), 1);
         }
 
         x.Reply.Integer(member.IsFound ? 1 : 0);
@@ -124,7 +124,7 @@ internal static class SetReplies
     /// <summary>Returns a set whose elements are in the order in which Redis lists them, if it has such an order.</summary>
     public static SetValue InListingOrder(this ref Execution x, SetValue set)
     {
-        if (!x.Rules.OrdersSmallCollections || set.SortIntegers() is not { } sorted) return set;
+        if (!x.Features.OrdersSmallCollections || set.SortIntegers() is not { } sorted) return set;
         x.Budget.ChargeElements(WorkOfSorting * sorted.Count);
         return sorted;
     }

@@ -31,13 +31,14 @@ internal static class RangeBounds
     };
 
     /// <summary>Returns the rank range between two bounds, which is empty if they are invalid.</summary>
-    /// <param name="rules">See <see cref="Execution.Rules"/>.</param>
+    /// <param name="features">See <see cref="Execution.Features"/>.</param>
     /// <param name="isReversed">Whether rank bounds count from the highest score.</param>
     public static RankRange Find(
-        this SortedSetValue set, RangeKind kind, ReadOnlySpan<byte> min, ReadOnlySpan<byte> max, Rules rules, bool isReversed = false) =>
+        this SortedSetValue set, RangeKind kind, ReadOnlySpan<byte> min, ReadOnlySpan<byte> max, Features features,
+        bool isReversed = false) =>
         kind switch
         {
-            RangeKind.Lex => new RankRange(CountBefore(set, min, isEnd: false, rules), CountBefore(set, max, isEnd: true, rules)),
+            RangeKind.Lex => new RankRange(CountBefore(set, min, isEnd: false, features), CountBefore(set, max, isEnd: true, features)),
             RangeKind.Score when TryReadScore(min, out var from, out var excludesMin)
                 && TryReadScore(max, out var to, out var excludesMax) =>
                 new RankRange(set.CountBelow(from, orEqual: excludesMin), set.CountBelow(to, orEqual: !excludesMax)),
@@ -54,11 +55,11 @@ internal static class RangeBounds
         return isReversed ? new RankRange(size - 1 - last, size - first) : new RankRange(first, last + 1);
     }
 
-    private static long CountBefore(SortedSetValue set, ReadOnlySpan<byte> bound, bool isEnd, Rules rules) => bound[0] switch
+    private static long CountBefore(SortedSetValue set, ReadOnlySpan<byte> bound, bool isEnd, Features features) => bound[0] switch
     {
         (byte)'-' => 0,
         (byte)'+' => set.Count,
-        var kind => set.CountBefore(bound[1..], orEqual: (kind == '[') == isEnd, rules),
+        var kind => set.CountBefore(bound[1..], orEqual: (kind == '[') == isEnd, features),
     };
 
     private static bool IsLexBound(ReadOnlySpan<byte> bound) =>

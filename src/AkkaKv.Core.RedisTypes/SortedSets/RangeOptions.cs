@@ -52,9 +52,9 @@ internal struct RangeOptions
         return options;
     }
 
-    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments, Rules rules)
+    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments, Features features)
     {
-        var range = set.Find(Kind, arguments[_min], arguments[_max], rules, IsReversed);
+        var range = set.Find(Kind, arguments[_min], arguments[_max], features, IsReversed);
         return Kind == RangeKind.Rank ? range : range.Limit(_offset, _count, IsReversed);
     }
 

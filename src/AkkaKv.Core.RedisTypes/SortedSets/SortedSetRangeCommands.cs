@@ -39,14 +39,14 @@ internal abstract class SortedSetRangeOperation(int code, string syntax, string 
     {
         if (collection.Type != ItemType.SortedSet) return 0;
         var set = SortedSetValue.Of(collection.Elements, collection.Index, timestamp: 0);
-        return RangeOptions.Read(arguments, 2, kind, isReversed).Find(set, arguments, Rules.Current).Count;
+        return RangeOptions.Read(arguments, 2, kind, isReversed).Find(set, arguments, Features.Current).Count;
     }
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         var options = RangeOptions.Read(x.Arguments, 2, kind, isReversed);
-        x.WriteMembers(set, options.Find(set, x.Arguments, x.Rules), options.IsReversed, options.HasScores);
+        x.WriteMembers(set, options.Find(set, x.Arguments, x.Features), options.IsReversed, options.HasScores);
     }
 }
 
@@ -60,7 +60,7 @@ internal sealed class ZRangeStore() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
-        var range = Read(x.Arguments).Find(set, x.Arguments, x.Rules);
+        var range = Read(x.Arguments).Find(set, x.Arguments, x.Features);
         if (!x.Budget.TryChargeElements(range.SplitCost(set.Count))) return;
         var bytes = range.Count == set.Count ? set.Elements.Bytes : set.BytesIn(range);
         var batchBytes = range.IsLargePartOf(set.Count) ? 0 : ScoreIndexEdit.BytesOf(range.Count, bytes);
@@ -84,7 +84,7 @@ internal abstract class RangeCountOperation(int code, string name, string summar
 
     internal sealed override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Reply.Integer(set.Find(kind, x[2], x[3], x.Rules).Count);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Reply.Integer(set.Find(kind, x[2], x[3], x.Features).Count);
     }
 }
 
@@ -106,7 +106,7 @@ internal abstract class RangeRemoveOperation(int code, string syntax, string sum
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
-        var range = set.Find(kind, x[2], x[3], x.Rules);
+        var range = set.Find(kind, x[2], x[3], x.Features);
         if (!x.TryRemove(target, set, range)) return;
         x.Reply.Integer(range.Count);
     }

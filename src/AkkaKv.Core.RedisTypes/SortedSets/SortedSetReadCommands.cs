@@ -85,7 +85,7 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
 {
     protected override bool TryWriteInOwnOrder(ref Execution x, in ScanOptions options, SortedSetValue collection)
     {
-        if (!x.Rules.HasCorrectedCommands) return false;
+        if (!x.Features.HasCorrectedCommands) return false;
         Span<bool> matches = stackalloc bool[(int)collection.Count];
         var member = collection.ScoreIndex.Order.First;
         for (var i = 0; i < matches.Length; i++, member.MoveNext()) matches[i] = options.Matches(ref x, ScoreIndex.NameAt(member));
@@ -111,7 +111,7 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     private static void WriteScore(ref Execution x, double score)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
-        x.Reply.Bulk(DoubleText.Format(score, x.Rules, text));
+        x.Reply.Bulk(DoubleText.Format(score, x.Features, text));
     }
 }
 

@@ -44,9 +44,9 @@ internal struct DeliveryBudget
         _heapBytes = x.Budget.HeapLeft / 4 * 3;
         _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Budget.Scaled(Limits.DeliveriesMax));
         _scansMax = Math.Clamp(Math.Min(memory, _heapBytes / 4) / BytesPerScan, 1, x.Budget.Scaled(ScansMax));
-        _bytes = x.Rules.HasLargeCommands ? Math.Max(1, memory / 2) : Limits.EntryWorkBytesMax;
-        _mayStopEarly = !x.Rules.HasLargeCommands || x.Budget.IsLarge;
-        _isBulk = isBatched && x.Budget.IsLarge && x.Rules.HasConfigurableLimits;
+        _bytes = x.Features.HasLargeCommands ? Math.Max(1, memory / 2) : Limits.EntryWorkBytesMax;
+        _mayStopEarly = !x.Features.HasLargeCommands || x.Budget.IsLarge;
+        _isBulk = isBatched && x.Budget.IsLarge && x.Features.HasConfigurableLimits;
 
         // An entry costs up to 2.5 times its memory in work. The rest of both budgets is for scans and for the last entry's overdraft.
         if (_isBulk) (_entries, _bytes) = (long.MaxValue, Math.Max(1, Math.Min(x.Budget.MemoryLeft / 4 * 3, x.Budget.WorkLeft / 3)));

@@ -58,7 +58,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     public string? Read(out StreamValue stream)
     {
         stream = default;
-        if (type >= DumpType.StreamWithProducers && !limits.Rules.ReadsNewDumpEncodings) return DumpedElements.BadFormat;
+        if (type >= DumpType.StreamWithProducers && !limits.Features.ReadsNewDumpEncodings) return DumpedElements.BadFormat;
         var isValid = TryReadCount(out var nodes);
         for (; isValid && nodes > 0; nodes--) isValid = TryReadNode();
         isValid = isValid && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream);
@@ -70,7 +70,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     {
         if (!TryReadText(out var key) || key.Length != StreamId.Bytes) return false;
         var first = StreamId.Read(key);
-        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, limits.Rules, out _packed)) return false;
+        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, limits.Features, out _packed)) return false;
         if (!_packed.TryTake(out long count) || !_packed.TryTake(out long deleted) || !_packed.TryTake(out _nameCount)) return false;
         _names.ResetWrittenCount();
         for (var i = 0L; i < _nameCount; i++)
@@ -222,10 +222,11 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         HasProducers = producers > 0;
         for (; producers > 0; producers--)
         {
-            if (!DumpedString.TryRead(ref _remaining, out _, limits.Rules) || !TryReadCount(out var records) || !TryCharge(1)) return false;
+            if (!DumpedString.TryRead(ref _remaining, out _, limits.Features) || !TryReadCount(out var records) || !TryCharge(1))
+                return false;
             for (; records > 0; records--)
             {
-                if (!DumpedString.TryRead(ref _remaining, out _, limits.Rules) || !TryReadId(out _) || !TryCharge(1)) return false;
+                if (!DumpedString.TryRead(ref _remaining, out _, limits.Features) || !TryReadId(out _) || !TryCharge(1)) return false;
             }
         }
 
@@ -243,7 +244,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadText(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped, limits.Rules)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, limits.Features)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) _error = LegacyErrors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
@@ -269,7 +270,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadCount(out long count) => TryReadNumber(out count) && count >= 0;
 
     /// <summary>Commands can make the counters of added, read and delivered entries overflow, as in Redis.</summary>
-    private readonly bool AcceptsAnyCounter => limits.Rules.LoadsAnyItem;
+    private readonly bool AcceptsAnyCounter => limits.Features.LoadsAnyItem;
 
     private bool TryReadCounter(out long counter) => TryReadNumber(out counter) && (counter >= 0 || AcceptsAnyCounter);
 

@@ -44,7 +44,7 @@ internal sealed class XClaim() : ClaimOperation(
         }
 
         // The reply has no cursor from which the client could continue, so a large command must not stop early either.
-        if (budget.IsExhausted && x.Rules.HasLargeCommands)
+        if (budget.IsExhausted && x.Features.HasLargeCommands)
         {
             if (claimed.Count < x.Budget.Scaled(Limits.DeliveriesMax)) x.Budget.RefuseForMemory();
             else x.Budget.RefuseAsTooLarge();

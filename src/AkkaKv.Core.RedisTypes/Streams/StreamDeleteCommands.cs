@@ -96,7 +96,7 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
 
     /// <summary>As in Redis, an entry that no longer exists is still referenced while a group has not acknowledged it.</summary>
     protected static bool IsReferenced(in Execution x, StreamValue stream, StreamId id) =>
-        x.Rules.HasCorrectedCommands ? stream.IsNeeded(id) : LegacyStreams.IsReferenced(stream, id);
+        x.Features.HasCorrectedCommands ? stream.IsNeeded(id) : LegacyStreams.IsReferenced(stream, id);
 
     private string? Read(RequestArguments arguments, out ReferencePolicy references, out int first, out int count)
     {

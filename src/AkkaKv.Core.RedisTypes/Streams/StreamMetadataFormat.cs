@@ -30,10 +30,10 @@ internal sealed class StreamMetadataFormat : AuxiliaryFormat
     }
 
     public override bool TryAdd(
-        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Rules rules, ref ICollectionIndex? index)
+        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Features features, ref ICollectionIndex? index)
     {
         // The count of added entries turns negative when it overflows. Below level 6 that is taken for the placeholder, and refused.
-        var acceptsAnyCount = rules.LoadsAnyItem;
+        var acceptsAnyCount = features.LoadsAnyItem;
         var record = index as StreamMetadata ?? Unknown;
         var rest = fragment;
         Page.TryTake(ref rest, out var firstKey, out var counters);

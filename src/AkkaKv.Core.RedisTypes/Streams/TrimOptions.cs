@@ -74,7 +74,7 @@ internal struct TrimOptions
         if (removed == 0) return true;
         if (_references == ReferencePolicy.Acked)
         {
-            removed = x.Rules.HasCorrectedCommands
+            removed = x.Features.HasCorrectedCommands
                 ? RemoveUnreferenced(ref x, ref stream, removed)
                 : LegacyStreams.RemoveUnreferenced(ref x, ref stream, removed, scansMax: _first is null ? stream.Count : removed);
             return !x.Budget.IsRefused;
@@ -85,7 +85,7 @@ internal struct TrimOptions
         x.Budget.ChargeElements(removed / EntriesPerElement);
         if (_references == ReferencePolicy.Delete)
         {
-            stream = x.Rules.HasCorrectedCommands
+            stream = x.Features.HasCorrectedCommands
                 ? RemoveReferences(ref x, stream, removed)
                 : LegacyStreams.RemoveReferences(stream, removed);
         }
@@ -153,7 +153,7 @@ internal struct TrimOptions
         }
 
         x.Budget.ChargeElements(work);
-        if (x.Rules.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve(copiedBytes);
+        if (x.Features.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve(copiedBytes);
         return removed;
     }
 

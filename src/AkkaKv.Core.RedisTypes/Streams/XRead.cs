@@ -21,10 +21,10 @@ internal sealed class XRead() : Operation(
 
     public bool WakesAllClients => true;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        CheckSpelling(rules, arguments) is { } refusal ? refusal
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        CheckSpelling(features, arguments) is { } refusal ? refusal
         : StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
-        : !rules.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
+        : !features.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? LegacyErrors.TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 
@@ -103,7 +103,7 @@ internal sealed class XRead() : Operation(
         {
             if (x[i].SequenceEqual(ChangeLogKey.Name))
             {
-                x.Reply.Error(x.Rules.UsesLegacyErrors ? LegacyErrors.ChangeLogRead : ChangeLog.UnsupportedRead);
+                x.Reply.Error(x.Features.UsesLegacyErrors ? LegacyErrors.ChangeLogRead : ChangeLog.UnsupportedRead);
                 return;
             }
 

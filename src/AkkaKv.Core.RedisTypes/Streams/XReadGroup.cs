@@ -63,7 +63,7 @@ internal sealed class XReadGroup() : Operation(
             if (!x.TryLookupGroupForWrite(i, options.Group, out _, out _, out _, " in XREADGROUP with GROUP option")) return;
         }
 
-        if (options.Streams == 1 || !x.Rules.HasCorrectedCommands)
+        if (options.Streams == 1 || !x.Features.HasCorrectedCommands)
         {
             Deliver(ref x, options);
             return;
@@ -87,7 +87,8 @@ internal sealed class XReadGroup() : Operation(
             if (!isNew) delivery.Redeliver(ref group, x.Id(i + options.Streams), options.Count, x.Now, ref budget);
             if (isNew && options.Claim is { } idle)
             {
-                if (!x.Rules.HasCorrectedCommands) LegacyStreams.Claim(delivery, stream, ref group, idle, options.Count, x.Now, ref budget);
+                if (!x.Features.HasCorrectedCommands)
+                    LegacyStreams.Claim(delivery, stream, ref group, idle, options.Count, x.Now, ref budget);
                 else delivery.Claim(ref group, idle, options.Count, x.Now, ref budget);
             }
 

@@ -50,7 +50,7 @@ internal sealed class BitField() : Operation(
         if (!x.Budget.TryAdmitReply((long)RespBytes.HeaderBytesMax * subcommands)) return;
         x.Reply.Array(subcommands);
         subcommand = default;
-        if (x.Rules.HasCorrectedCommands && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
+        if (x.Features.HasCorrectedCommands && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
         {
             // As in Redis, this does not count as a write for WATCH or notifications.
             for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.WriteReply(old, x.Reply);

@@ -53,7 +53,7 @@ internal sealed class BitPos() : Operation(
         }
 
         var value = item.Value;
-        var (first, last) = BitRange.Read(ref x, 3, value.Length, clampsReversed: x.Rules.HasCorrectedCommands);
+        var (first, last) = BitRange.Read(ref x, 3, value.Length, clampsReversed: x.Features.HasCorrectedCommands);
         var position = first > last ? -1 : Find(value, isSet, first, last);
         x.Reply.Integer(position < 0 && first <= last && !isSet && x.Count < 5 ? value.Length * 8L : position);
     }

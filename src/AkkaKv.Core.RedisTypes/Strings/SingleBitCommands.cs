@@ -26,7 +26,7 @@ internal sealed class SetBit() : Operation(
         var bit = (byte)(0x80 >> (int)(offset & 7));
         var old = target.Item is { } item ? item.Value : default;
         var wanted = x[3][0] == '1' ? bit : 0;
-        if (x.Rules.HasCorrectedCommands && index < old.Length && (old[(int)index] & bit) == wanted)
+        if (x.Features.HasCorrectedCommands && index < old.Length && (old[(int)index] & bit) == wanted)
         {
             x.Reply.Integer(wanted == 0 ? 0 : 1); // As in Redis, this does not count as a write for WATCH or notifications.
             return;

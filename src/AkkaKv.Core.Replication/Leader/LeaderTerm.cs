@@ -365,7 +365,7 @@ internal sealed class LeaderTerm
     /// <summary>R33: the sentinels of earlier releases announce the leader, so nothing is chosen while one of them may run.</summary>
     private PrimaryChoice? SelectPrimary(ImmutableArray<PeerStatus> peers, bool hasQuorum, Instant now)
     {
-        if (!Rules.At(_batcher.AgreedLevel).HasPrimary) return null;
+        if (!Features.At(_batcher.AgreedLevel).HasPrimary) return null;
         _primary.OnHeartbeat(hasQuorum, now);
         if (_byMajority == 0 || !hasQuorum) return PrimaryChoice.Pending;
         var unfit = _replicas.Where(progress => _checksums.IsDiverged(progress.Id) || progress.IsDraining);

@@ -23,7 +23,7 @@ internal sealed class RosterPlanner(
         _committedAt ??= now;
         var (requested, working) = (_requested, health.Working(now));
         _requested = null;
-        if (requested is not null && Rules.At(level).HasRosters && requested.FindProblem(_roster, working, settings.Ordinals) is null)
+        if (requested is not null && Features.At(level).HasRosters && requested.FindProblem(_roster, working, settings.Ordinals) is null)
             return requested.Begin(_roster, settings.Ordinals);
         if (_roster.IsJoint) return LeaveJoint(working, now);
         if (!_roster.Dismissed.IsEmpty) return HaveDismissedLeft(now) ? _roster.DropDismissed() : null;

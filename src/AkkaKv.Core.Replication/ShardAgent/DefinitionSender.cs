@@ -47,7 +47,7 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
     {
         // A change that precedes the shard's listing was acknowledged without it, so its first version must include that change.
         var first = context.Shard.Definitions.Version;
-        var (logged, cluster, failures, rules) = (Unknown, default(ClusterId), 0, Rules.Current);
+        var (logged, cluster, failures, features) = (Unknown, default(ClusterId), 0, Features.Current);
         DefinitionSet? basis = null, sent = null;
         while (true)
         {
@@ -76,8 +76,8 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
 
                 // Only a refusal shows that the shard has yet to be upgraded.
                 var sending = Send(
-                    other, RequestsFor(basis, sent, rules), () => (logged, failures, rules) = (sent.Version, 0, Rules.Current),
-                    onInvalid: () => rules = Rules.V5);
+                    other, RequestsFor(basis, sent, features), () => (logged, failures, features) = (sent.Version, 0, Features.Current),
+                    onInvalid: () => features = Features.V5);
                 foreach (var wait in sending) yield return wait;
             }
 
@@ -97,13 +97,13 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
 
         // The stored form is passed on to shards of any level.
         var configured = context.Inputs.ConfiguredUsers is { } users && !users.IsSameAs(UserList.Open)
-            ? UserArgument.EncodeUntrimmed(users, Rules.V5)
+            ? UserArgument.EncodeUntrimmed(users, Features.V5)
             : [];
         return set.ConfiguredUsers.Span.SequenceEqual(configured) ? [] : [Request<ShardConfigure>(configured)];
     }
 
-    private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set, Rules rules) =>
-        DefinitionPart.Encode(set.ChangesSince(basis, rules), limits.ChunkBytes).Select(chunk => Request<ShardOffer>(set.Version, chunk))
+    private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set, Features features) =>
+        DefinitionPart.Encode(set.ChangesSince(basis, features), limits.ChunkBytes).Select(chunk => Request<ShardOffer>(set.Version, chunk))
             .Append(Request<ShardDefine>(set.Version, basis?.Version ?? 0, set.State.FlushedAt));
 
     /// <summary>Makes the calls one at a time, until one of them fails.</summary>

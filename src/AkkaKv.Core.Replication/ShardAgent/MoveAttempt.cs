@@ -45,10 +45,10 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             yield return [Fail($"the clocks of shards {_source} and {target} differ by {skew} ms")];
 
         yield return Call(target, Request<ShardAppend>(_source, _number, 0, Array.Empty<byte>()));
-        var targetRules = Rules.At((int)_result);
+        var targetFeatures = Features.At((int)_result);
 
         yield return Scan();
-        using var copy = new SlotCopy(index, slots, targetRules, limits.PatchedBytesMin);
+        using var copy = new SlotCopy(index, slots, targetFeatures, limits.PatchedBytesMin);
         yield return SendRound(copy);
         yield return CatchUp(copy);
         _freezeEnd = context.Now + limits.Freeze;

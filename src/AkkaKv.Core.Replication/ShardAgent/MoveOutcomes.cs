@@ -24,7 +24,7 @@ internal sealed class MoveOutcomes(AgentContext context)
                 if (!delivery.HasSucceeded)
                 {
                     onDelay();
-                    next = context.Inputs.State.Rules.HasShardRepair ? Request<ShardDefer>(move.Number) : null;
+                    next = context.Inputs.State.Features.HasShardRepair ? Request<ShardDefer>(move.Number) : null;
                 }
             }
 

@@ -69,7 +69,7 @@ internal sealed class ShardAgent : IDisposable
         if (!shard.HasDefinitions) return null;
         if (_context.Inputs.Listing is { } actual && !(shard.Listing.HasJoined && shard.Listing.DescribesSame(actual)))
             return new(shard.Id, ShardOperation.Request<ShardDescribe>(ShardEncoder.Encode(actual)));
-        if (_context.Inputs is { IsClusterModeOff: true, State.Rules.HasShardRepair: true } && ShardDissolve.IsPossible(shard))
+        if (_context.Inputs is { IsClusterModeOff: true, State.Features.HasShardRepair: true } && ShardDissolve.IsPossible(shard))
             return new(shard.Id, ShardOperation.Request<ShardDissolve>());
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
     }

@@ -51,13 +51,13 @@ internal sealed class SlotCopy : IDisposable
 
     /// <summary>Begins the round of the scanned keys.</summary>
     /// <param name="index">An index whose scan is complete.</param>
-    /// <param name="target">The rules of a feature level that the target has reached.</param>
+    /// <param name="target">The features of a level that the target has reached.</param>
     /// <param name="patchedBytesMin">See <see cref="MoveLimits.PatchedBytesMin"/>.</param>
-    public SlotCopy(SlotKeyIndex index, SlotSet slots, Rules target, long patchedBytesMin)
+    public SlotCopy(SlotKeyIndex index, SlotSet slots, Features target, long patchedBytesMin)
     {
         (_slots, _patchedBytesMin, _tracker) = (slots, target.HasPatches ? patchedBytesMin : null, index.Tracker);
         _names = index.Claim(slots).GetEnumerator();
-        _records = new RecordWriter((record, _) => _buffer.Write(record)) { Rules = target };
+        _records = new RecordWriter((record, _) => _buffer.Write(record)) { Features = target };
     }
 
     /// <summary>
@@ -146,7 +146,7 @@ internal sealed class SlotCopy : IDisposable
     private void Enqueue(KeyValueState state, KeyName name)
     {
         var item = state.TableOf(name.Database)?.Find(name.Key, name.Hash, ItemAccess.Copy)?.Pin();
-        if (item is not null && DataTypeTable.Find(item.Type, _records.Rules) is null) Unsupported = name;
+        if (item is not null && DataTypeTable.Find(item.Type, _records.Features) is null) Unsupported = name;
         _queue.Enqueue((name, item, item is not null && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null));
         _copiedBytes += CopiedBytesOf(item);
         _tracker.OnCopied(name);

@@ -10,7 +10,7 @@ internal sealed class StalledCopyCleaner(AgentContext context)
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(5);
 
     private IncomingMove? Unsealed =>
-        context.Inputs.State.Rules.HasShardRepair && context.Shard.Incoming is { IsSealed: false } move ? move : null;
+        context.Inputs.State.Features.HasShardRepair && context.Shard.Incoming is { IsSealed: false } move ? move : null;
 
     public IEnumerable<Suspension> Run()
     {

@@ -162,7 +162,7 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         if (budget.IsExhausted || !x.Budget.TryHold(sizeof(long) * countMax)) return;
 
         // Only the addresses are kept, so that a store that is full of small documents can be emptied.
-        var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Rules.ChargesTemporaryMemory);
+        var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Features.ChargesTemporaryMemory);
         foreach (var item in index?.Content is { } content ? Find(table, content, budget) : StagedIndexes.Find(table, definition, budget))
         {
             documents.Add(item.Location.Address);

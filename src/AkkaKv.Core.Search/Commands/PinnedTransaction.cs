@@ -44,7 +44,7 @@ internal sealed class PinnedTransaction : IPinnedRead
         (_commands, _now) = (commands, now);
         var reader = new OperationReader();
         for (ReadOnlySpan<byte> rest = commands; AwaitedIndex is null && reader.TryRead(ref rest, out var command);)
-            _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? LookUp(command, state) : null);
+            _readSets.Add(command.Operation.CheckAt(Features.Current, command.Arguments) is null ? LookUp(command, state) : null);
         if (AwaitedIndex is null) _slowRead = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
     }
 
@@ -72,7 +72,7 @@ internal sealed class PinnedTransaction : IPinnedRead
             var operation = command.Operation;
             if (_readSets[i] is not { } readSet)
             {
-                reply.Error(operation.CheckAt(Rules.Current, command.Arguments)!);
+                reply.Error(operation.CheckAt(Features.Current, command.Arguments)!);
                 continue;
             }
 

@@ -41,9 +41,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
             && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Ledger.TryPay(budget, x.Budget.IsLarge, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
-        var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
+        var others = x.Log.Databases.Memory.At(x.Features) + indexes.Ledger.BytesBeside(listed.Index);
         var bytesMax = entry.BytesMaxBeside(others, x.Log.Allowance.CommandBytes);
-        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Rules.CountsWholeIndexes);
+        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
     }
 
@@ -54,7 +54,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var error = budget.IsExhausted ? null : Execute(ref x, budget);
         if (!x.IsInLog || !budget.IsExhausted) return error;
         budget.ForgetCause();
-        if (x.Rules.ChargesTemporaryMemory) x.Budget.Large?.HasExhaustedQuery = true;
+        if (x.Features.ChargesTemporaryMemory) x.Budget.Large?.HasExhaustedQuery = true;
         return error;
     }
 

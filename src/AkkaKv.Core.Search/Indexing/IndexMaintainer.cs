@@ -231,7 +231,7 @@ internal sealed class IndexMaintainer : DerivedState
     /// the other indexes that give way if there is no room.
     /// </summary>
     /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
-    /// <param name="countsAll">See <see cref="Core.Rules.CountsWholeIndexes"/>.</param>
+    /// <param name="countsAll">See <see cref="Core.Features.CountsWholeIndexes"/>.</param>
     /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
     public bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {

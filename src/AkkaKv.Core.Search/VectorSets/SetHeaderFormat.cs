@@ -19,7 +19,7 @@ internal sealed class SetHeaderFormat : AuxiliaryFormat
     }
 
     public override bool TryAdd(
-        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Rules rules, ref ICollectionIndex? index)
+        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Features features, ref ICollectionIndex? index)
     {
         var auxiliary = index?.AuxiliaryElements ?? default;
         var expected = auxiliary.Count + count;

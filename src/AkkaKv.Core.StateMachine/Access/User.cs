@@ -134,10 +134,10 @@ public sealed record User(string Name)
     /// <summary>Applies ACL SETUSER rules, all or none. Returns an error message, or null on success.</summary>
     /// <param name="rules">The rules, in order.</param>
     /// <param name="changed">The modified user; this user after an error.</param>
-    public string? Change(IEnumerable<string> rules, out User changed) => Change(rules, Rules.Current, out changed);
+    public string? Change(IEnumerable<string> rules, out User changed) => Change(rules, Features.Current, out changed);
 
     /// <summary>Applies ACL SETUSER rules as the servers of a feature level do.</summary>
-    internal string? Change(IEnumerable<string> rules, Rules level, out User changed)
+    internal string? Change(IEnumerable<string> rules, Features level, out User changed)
     {
         (changed, var user) = (this, this);
         foreach (var rule in rules)

@@ -15,44 +15,46 @@ internal static class UserArgument
     /// <summary>Bounds the work of decoding. The longest text that is accepted describes a list of less than this size.</summary>
     private const int BytesMax = 4 * UserList.TextBytesMax;
 
-    private delegate string? TextReader(string text, Rules rules, out UserList users);
+    private delegate string? TextReader(string text, Features features, out UserList users);
 
     /// <summary>Encodes the argument for <see cref="Decode"/>, as text wherever that is exact.</summary>
-    /// <param name="rules">The receiving store's. Without structured users, redundant key patterns are left out.</param>
-    public static byte[] Encode(UserList users, Rules rules) => Encode(users, rules, UserList.Read);
+    /// <param name="features">The receiving store's. Without structured users, redundant key patterns are left out.</param>
+    public static byte[] Encode(UserList users, Features features) => Encode(users, features, UserList.Read);
 
-    /// <summary>Like <see cref="Encode(UserList, Rules)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
-    public static byte[] EncodeUntrimmed(UserList users, Rules rules) => Encode(users, rules, UserList.ReadUntrimmed);
+    /// <summary>Like <see cref="Encode(UserList, Features)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
+    public static byte[] EncodeUntrimmed(UserList users, Features features) => Encode(users, features, UserList.ReadUntrimmed);
 
     /// <summary>Decodes an argument whose text is read as an ACL file is. Returns an error message, or null.</summary>
-    public static string? Decode(ReadOnlySpan<byte> argument, Rules rules, out UserList users) =>
-        IsStructured(argument, rules)
+    public static string? Decode(ReadOnlySpan<byte> argument, Features features, out UserList users) =>
+        IsStructured(argument, features)
             ? DecodeStructured(argument, out users)
-            : UserList.Read(Encoding.Latin1.GetString(argument), rules, out users);
+            : UserList.Read(Encoding.Latin1.GetString(argument), features, out users);
 
     /// <summary>
     /// Decodes an argument of SHARD, whose text is read by <see cref="UserList.ReadUntrimmed"/>. Returns null if it is invalid.
     /// </summary>
-    public static UserList? DecodeUntrimmed(ReadOnlySpan<byte> argument, Rules rules)
+    public static UserList? DecodeUntrimmed(ReadOnlySpan<byte> argument, Features features)
     {
         UserList users;
-        var problem = IsStructured(argument, rules)
+        var problem = IsStructured(argument, features)
             ? DecodeStructured(argument, out users)
-            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), rules, out users);
+            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), features, out users);
         return problem is null ? users : null;
     }
 
-    private static byte[] Encode(UserList users, Rules rules, TextReader reader)
+    private static byte[] Encode(UserList users, Features features, TextReader reader)
     {
-        if (!rules.HasStructuredUsers) users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
-        if (!rules.HasModuleCategories)
+        if (!features.HasStructuredUsers)
+            users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
+        if (!features.HasModuleCategories)
             users = users.Users.Aggregate(users, static (list, user) => list.With(LegacyCategories.Expand(user)));
         var text = users.ToString();
-        var isExact = reader(text, rules, out var read) is null && read.IsSameAs(users);
+        var isExact = reader(text, features, out var read) is null && read.IsSameAs(users);
         return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
     }
 
-    private static bool IsStructured(ReadOnlySpan<byte> argument, Rules rules) => rules.HasStructuredUsers && argument is [Marker, ..];
+    private static bool IsStructured(ReadOnlySpan<byte> argument, Features features) =>
+        features.HasStructuredUsers && argument is [Marker, ..];
 
     private static string? DecodeStructured(ReadOnlySpan<byte> argument, out UserList users)
     {

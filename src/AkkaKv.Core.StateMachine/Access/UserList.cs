@@ -40,17 +40,17 @@ public sealed class UserList
     /// <param name="text">The contents of the file, as Latin-1.</param>
     /// <param name="users">The users. The default user is unrestricted unless a line defines it.</param>
     /// <returns>An error message for the operator, or null on success.</returns>
-    public static string? Read(string text, out UserList users) => Read(text, Rules.Current, out users);
+    public static string? Read(string text, out UserList users) => Read(text, Features.Current, out users);
 
     /// <summary>Parses an ACL file as the servers of a feature level do.</summary>
-    internal static string? Read(string text, Rules level, out UserList users) =>
+    internal static string? Read(string text, Features level, out UserList users) =>
         Parse(text, StringSplitOptions.TrimEntries, level, out users);
 
     /// <summary>
     /// Reads the users that shard 0 has sent. Nothing is trimmed, because the bytes 0x85 and 0xA0, which end many UTF-8 characters, are
     /// white space in Latin-1.
     /// </summary>
-    internal static string? ReadUntrimmed(string text, Rules level, out UserList users) =>
+    internal static string? ReadUntrimmed(string text, Features level, out UserList users) =>
         Parse(text, StringSplitOptions.None, level, out users);
 
     /// <summary>Creates a list from stored users. Returns null if a name occurs twice, or if the default user is missing.</summary>
@@ -70,7 +70,7 @@ public sealed class UserList
     /// <summary>Returns true if both lists have the same users, with the same rules in the same order.</summary>
     internal bool IsSameAs(UserList other) => UserCodec.Encode(this).AsSpan().SequenceEqual(UserCodec.Encode(other));
 
-    private static string? Parse(string text, StringSplitOptions trimming, Rules level, out UserList users)
+    private static string? Parse(string text, StringSplitOptions trimming, Features level, out UserList users)
     {
         users = Open;
         if (text.Length > TextBytesMax) return $"users cannot take more than {TextBytesMax} bytes";

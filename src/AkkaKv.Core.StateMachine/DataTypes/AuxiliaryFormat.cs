@@ -33,7 +33,7 @@ internal abstract class AuxiliaryFormat
     /// <param name="fragment">The auxiliary elements, encoded as in a <see cref="Page"/>.</param>
     /// <param name="isLast">True if they complete the value.</param>
     public abstract bool TryAdd(
-        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Rules rules, ref ICollectionIndex? index);
+        ReadOnlySpan<byte> fragment, int count, bool isLast, Tree elements, Features features, ref ICollectionIndex? index);
 
     /// <summary>Returns the edits that turn one version of the auxiliary elements into another. Each leaves a valid value.</summary>
     public virtual IEnumerable<PatchEdit> EditsBetween(Tree old, Tree current) =>

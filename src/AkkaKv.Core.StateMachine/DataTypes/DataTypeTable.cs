@@ -20,15 +20,15 @@ internal static class DataTypeTable
     public static CollectionType Of(CollectionItem item) => (CollectionType)ByCode[(int)item.Type]!;
 
     /// <summary>Returns the type with a code; null if a feature level has none.</summary>
-    public static DataType? Find(ItemType code, Rules rules) =>
-        ByCode[(int)code] is { } type && type.Level <= rules.Level ? type : null;
+    public static DataType? Find(ItemType code, Features features) =>
+        ByCode[(int)code] is { } type && type.Level <= features.Level ? type : null;
 
     /// <summary>Returns the type of an RDB value; null if a feature level has none. See <see cref="DataType.IsDumpedAs"/>.</summary>
-    public static DataType? Find(DumpType encoding, ushort version, ReadOnlySpan<byte> content, Rules rules)
+    public static DataType? Find(DumpType encoding, ushort version, ReadOnlySpan<byte> content, Features features)
     {
         foreach (var type in All)
         {
-            if (type.Level <= rules.Level && type.IsDumpedAs(encoding, version, content)) return type;
+            if (type.Level <= features.Level && type.IsDumpedAs(encoding, version, content)) return type;
         }
 
         return null;

@@ -46,7 +46,7 @@ internal abstract class NameTreeType(ItemType code, string name, KeyEvents event
 
         if (elements.Error is not null) return new(elements.Error);
         var areUnique = names.TryComplete(out var tree) & times.TryComplete(out var expiries);
-        if (areUnique && limits.Rules.OrdersSmallCollections) tree = names.ToSequenced(SequencedMax) ?? tree;
+        if (areUnique && limits.Features.OrdersSmallCollections) tree = names.ToSequenced(SequencedMax) ?? tree;
         return areUnique && TryRestoreIndex(tree, expiries, buildsIndex: true, out var index)
             ? new(null, elements.Work, tree, index)
             : new(DumpedElements.BadFormat, elements.Work);

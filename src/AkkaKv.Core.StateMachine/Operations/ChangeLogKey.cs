@@ -8,6 +8,6 @@ internal static class ChangeLogKey
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
 
     /// <summary>Returns the error for a write to the change log.</summary>
-    public static string ReadOnlyError(Rules rules) =>
-        rules.UsesLegacyErrors ? LegacyErrors.ChangeLogIsReadOnly : "ERR akkakv:changes is the stream of all changes, and is read-only";
+    public static string ReadOnlyError(Features features) =>
+        features.UsesLegacyErrors ? LegacyErrors.ChangeLogIsReadOnly : "ERR akkakv:changes is the stream of all changes, and is read-only";
 }

@@ -103,7 +103,7 @@ internal abstract class CommandSpec
     public virtual string? UndeclaredKeyOption(RequestArguments arguments) => null;
 
     /// <summary>Returns the arguments that decide a request's permissions at a feature level.</summary>
-    public virtual RequestArguments ToAuthorize(Rules rules, RequestArguments arguments) => arguments;
+    public virtual RequestArguments ToAuthorize(Features features, RequestArguments arguments) => arguments;
 
     /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
     public virtual string? CheckInClusterMode(RequestArguments arguments) => null;

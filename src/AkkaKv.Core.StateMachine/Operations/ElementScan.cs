@@ -18,16 +18,16 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     /// <summary>The cost of visiting one element twice and replying with it, in elements.</summary>
     private const int WorkOfElement = 4;
 
-    internal sealed override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        ScanOptions.Read(arguments, 2, extraOption, rules).Error;
+    internal sealed override string? CheckAt(Features features, RequestArguments arguments) =>
+        ScanOptions.Read(arguments, 2, extraOption, features).Error;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<T>(x[1], out var collection)) return;
-        var options = ScanOptions.Read(x.Arguments, 2, extraOption, Rules.Current);
+        var options = ScanOptions.Read(x.Arguments, 2, extraOption, Features.Current);
         var isSmall = collection.Elements.Count <= SingleCallMax;
         if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
-        var ordered = x.Rules.OrdersSmallCollections ? FindOrdered(ref x, collection, options.Cursor) : null;
+        var ordered = x.Features.OrdersSmallCollections ? FindOrdered(ref x, collection, options.Cursor) : null;
         var (names, start) = ordered is null ? (new NameTree(collection.Elements), options.Cursor) : (new NameTree(ordered.Value), 0);
         var count = ordered?.Count ?? (isSmall ? SingleCallMax : options.CountIn(x));
         if (!x.Budget.TryAdmit(WorkOfElement * Math.Min(count, collection.Elements.Count), memoryBytes: 0)) return;

@@ -105,7 +105,7 @@ internal ref struct Execution
     public readonly ReplyWriter Reply { get; }
 
     /// <summary>The rules by which the command behaves. A read outside the log is not replicated, so it uses the newest.</summary>
-    public readonly Rules Rules => IsInLog ? Log.Rules : Rules.Current;
+    public readonly Features Features => IsInLog ? Log.Features : Features.Current;
 
     /// <summary>The settings that CONFIG SET replicates.</summary>
     public readonly ClusterSettings Settings => State?.Settings ?? _read.Inputs.Settings ?? ClusterSettings.Default;

@@ -74,19 +74,20 @@ internal abstract class Operation : CommandSpec
     /// <param name="arguments">The arguments; the name is ignored.</param>
     /// <param name="keyBytesMax">The key size limit.</param>
     /// <param name="valueBytesMax">The size limit of other arguments.</param>
-    public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Rules rules) =>
-        ValidateShape(arguments, keyBytesMax, valueBytesMax, rules) ?? CheckAt(rules, arguments);
+    public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Features features) =>
+        ValidateShape(arguments, keyBytesMax, valueBytesMax, features) ?? CheckAt(features, arguments);
 
     /// <summary>
     /// Validates arity and sizes. These errors abort a transaction while it is queued; the other errors of <see cref="Validate"/> become
     /// replies of EXEC.
     /// </summary>
-    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Rules rules)
+    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Features features)
     {
         if (!Accepts(arguments.Count)) return Errors.WrongNumberOfArguments(Name);
 
-        var isLegacy = !rules.HasLargeCommands;
-        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || (!rules.HasConfigurableLimits && Is(CommandFlags.Blocking))))
+        var isLegacy = !features.HasLargeCommands;
+        var isBounded = isLegacy || (!features.HasConfigurableLimits && Is(CommandFlags.Blocking));
+        if (isBounded && arguments.Count > ArgumentsMax && WritesElements)
             return LegacyErrors.TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);
@@ -102,7 +103,7 @@ internal abstract class Operation : CommandSpec
             var bytesMax = isKey ? keyBytesMax : valueBytesMax;
             if (arguments[i].Length > bytesMax) return Errors.TooLong(isKey ? "key" : "value", bytesMax);
             if (isKey && arguments[i].SequenceEqual(ChangeLogKey.Name) && Is(CommandFlags.Write))
-                return ChangeLogKey.ReadOnlyError(rules);
+                return ChangeLogKey.ReadOnlyError(features);
         }
 
         return null;
@@ -244,17 +245,17 @@ internal abstract class Operation : CommandSpec
     /// </summary>
     internal abstract void Run(ref Execution x);
 
-    /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
-    internal virtual string? CheckAt(Rules rules, RequestArguments arguments) =>
-        CheckSpelling(rules, arguments)
-        ?? (_legacy is not null && !rules.HasCorrectedCommands ? _legacy.Check(this, arguments) : Check(arguments));
+    /// <summary>Runs <see cref="Check"/> by the features of a level.</summary>
+    internal virtual string? CheckAt(Features features, RequestArguments arguments) =>
+        CheckSpelling(features, arguments)
+        ?? (_legacy is not null && !features.HasCorrectedCommands ? _legacy.Check(this, arguments) : Check(arguments));
 
     /// <inheritdoc cref="ILegacySpelling.Check"/>
-    private protected string? CheckSpelling(Rules rules, RequestArguments arguments) =>
-        rules.AcceptsAllSpellings ? null : _legacySpelling?.Check(this, rules, arguments);
+    private protected string? CheckSpelling(Features features, RequestArguments arguments) =>
+        features.AcceptsAllSpellings ? null : _legacySpelling?.Check(this, features, arguments);
 
-    public sealed override RequestArguments ToAuthorize(Rules rules, RequestArguments arguments) =>
-        rules.AcceptsAllSpellings || _legacySpelling is null ? arguments : _legacySpelling.ToAuthorize(this, arguments);
+    public sealed override RequestArguments ToAuthorize(Features features, RequestArguments arguments) =>
+        features.AcceptsAllSpellings || _legacySpelling is null ? arguments : _legacySpelling.ToAuthorize(this, arguments);
 
     /// <summary>Gives the command its behaviour at earlier feature levels. Its module calls this once, before any use.</summary>
     internal void SetLegacy(LegacyCommand? command, ILegacySpelling spelling)
@@ -263,12 +264,12 @@ internal abstract class Operation : CommandSpec
         (_legacy, _legacySpelling) = (command, spelling);
     }
 
-    /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
-    internal void RunAt(Rules rules, ref Execution x)
+    /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the features of that level.</summary>
+    internal void RunAt(Features features, ref Execution x)
     {
         if (x.IsInLog) x.Budget.BeginCommand(this);
-        if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
-        else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
+        if (_legacy is not null && !features.HasCorrectedCommands) _legacy.Run(this, ref x);
+        else if (x.Count > Limits.DeliveriesMax && features.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
         x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);
@@ -284,11 +285,11 @@ internal abstract class Operation : CommandSpec
     /// </summary>
     internal void Apply(ref Execution x)
     {
-        var rules = x.Rules;
-        var error = _legacy is { MayAcceptMore: true } && rules.HasCorrectedCommands
-            ? CheckAt(Rules.At(Math.Max(rules.Level, FeatureLevel.V5)), x.Arguments)
+        var features = x.Features;
+        var error = _legacy is { MayAcceptMore: true } && features.HasCorrectedCommands
+            ? CheckAt(Features.At(Math.Max(features.Level, FeatureLevel.V5)), x.Arguments)
             : null;
-        if (error is null) RunAt(rules, ref x);
+        if (error is null) RunAt(features, ref x);
         else x.Reply.Error(error);
     }
 

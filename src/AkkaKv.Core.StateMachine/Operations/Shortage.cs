@@ -23,5 +23,5 @@ internal sealed record Shortage(ReplyStatus Status, CommandFlags RefusedFlags, i
 
     public bool Refuses(CommandSpec command) => command.Is(RefusedFlags);
 
-    public int ScriptLimitAt(Rules rules) => rules.TellsScriptsOfFullDisks ? ScriptLimit : Memory.ScriptLimit;
+    public int ScriptLimitAt(Features features) => features.TellsScriptsOfFullDisks ? ScriptLimit : Memory.ScriptLimit;
 }

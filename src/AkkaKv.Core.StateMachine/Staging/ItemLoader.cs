@@ -17,15 +17,15 @@ internal sealed class ItemLoader(Databases databases)
     /// <summary>Applies an <see cref="RecordKind.Item"/> record. Returns the reason why it is invalid, or null.</summary>
     public string? Begin(ref Execution x, scoped ReadOnlySpan<byte> body)
     {
-        if (ItemHeader.Read(ref body, x.Rules) is not { } header) return "an item header is malformed";
+        if (ItemHeader.Read(ref body, x.Features) is not { } header) return "an item header is malformed";
         if (ItemValidator.FindSizeProblem(header.Key.Length, valueBytes: 0) is { } tooLong) return Describe(header, tooLong);
 
         // Releases without a change stream could store a key of its name.
-        if (!x.Rules.LoadsAnyItem && header.Key.AsSpan().SequenceEqual(ChangeLogKey.Name))
+        if (!x.Features.LoadsAnyItem && header.Key.AsSpan().SequenceEqual(ChangeLogKey.Name))
             return Describe(header, "is reserved for the change stream");
         var collection = header.Type as CollectionType;
         if (!(collection?.IsShape(header.Elements, header.Auxiliary) ?? header is { Elements: 0, Auxiliary: 0 })) return Malformed(header);
-        if (header.Database == Databases.SystemDatabase && !StagedScripts.IsScriptCache(header, x.Rules)) return Malformed(header);
+        if (header.Database == Databases.SystemDatabase && !StagedScripts.IsScriptCache(header, x.Features)) return Malformed(header);
 
         var keyspace = databases.Open(header.Database);
         var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
@@ -58,15 +58,15 @@ internal sealed class ItemLoader(Databases databases)
         var type = (CollectionType)header.Type;
         if (isAuxiliary)
         {
-            if (!type.Auxiliary!.TryAdd(fragment, count, isLast, elements, x.Rules, ref index)) return Malformed(header);
+            if (!type.Auxiliary!.TryAdd(fragment, count, isLast, elements, x.Features, ref index)) return Malformed(header);
         }
         else
         {
-            if (!AreValid(header, type, fragment, x.Rules)) return Malformed(header);
+            if (!AreValid(header, type, fragment, x.Features)) return Malformed(header);
             var expected = elements.Count + count;
             type.Add(fragment, count, ref elements, ref index, keyspace.WriterFor(target));
             if (elements.Count != expected) return Malformed(header); // A key occurs twice.
-            var allowsSequenced = x.Rules.OrdersSmallCollections && header.Database != Databases.SystemDatabase;
+            var allowsSequenced = x.Features.OrdersSmallCollections && header.Database != Databases.SystemDatabase;
             if (!type.AreConsistent(elements, allowsSequenced)) return Malformed(header);
         }
 
@@ -87,12 +87,12 @@ internal sealed class ItemLoader(Databases databases)
         return count;
     }
 
-    private static bool AreValid(ItemHeader header, CollectionType type, ReadOnlySpan<byte> fragment, Rules rules)
+    private static bool AreValid(ItemHeader header, CollectionType type, ReadOnlySpan<byte> fragment, Features features)
     {
         while (Page.TryTake(ref fragment, out var key, out var value))
         {
             if (!type.IsElement(key, value)) return false;
-            if (header.Database == Databases.SystemDatabase && !ItemValidator.IsSystemField(header.Key, key, value, rules)) return false;
+            if (header.Database == Databases.SystemDatabase && !ItemValidator.IsSystemField(header.Key, key, value, features)) return false;
         }
 
         return true;

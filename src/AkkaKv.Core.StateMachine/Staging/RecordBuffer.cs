@@ -31,14 +31,14 @@ internal sealed class RecordBuffer
     /// <param name="freeBytes">See <see cref="MemoryAllowance.StagedCopyBytes"/>.</param>
     /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
     /// <returns>The reason why the record is invalid; otherwise null.</returns>
-    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, long freeBytes, out ReadOnlySpan<byte> record)
+    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Features features, long freeBytes, out ReadOnlySpan<byte> record)
     {
         record = default;
         Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
         if (CopyTo(prefix, chunk) < prefix.Length) return Hold(ref chunk);
 
         var length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
-        if (length == 0 || length > RecordFormat.RecordBytesMaxAt(rules)) return $"a record of {length} bytes is empty or too long";
+        if (length == 0 || length > RecordFormat.RecordBytesMaxAt(features)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
 
         // The parts are joined, and building a collection or running a command takes another copy. The free memory falls by at least half

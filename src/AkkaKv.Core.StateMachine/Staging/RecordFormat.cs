@@ -37,8 +37,8 @@ internal static class RecordFormat
     /// Returns the maximum record length. Below level 6 it fits any element that one command could carry, and from then on any that a
     /// script could build.
     /// </summary>
-    public static int RecordBytesMaxAt(Rules rules) =>
-        (rules.LoadsAnyItem ? Limits.CommandMemoryBytesMax : Limits.UploadBytesMax) + Limits.EntryBytesTarget;
+    public static int RecordBytesMaxAt(Features features) =>
+        (features.LoadsAnyItem ? Limits.CommandMemoryBytesMax : Limits.UploadBytesMax) + Limits.EntryBytesTarget;
 
     /// <summary>Reads a varint that is not negative and at most <paramref name="max"/>.</summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out long value, long max = long.MaxValue)
@@ -65,9 +65,9 @@ internal enum RecordKind : byte
 /// <param name="Auxiliary">The number of auxiliary elements that are still to come after them.</param>
 internal sealed record ItemHeader(int Database, DataType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
 {
-    public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source, Rules rules) =>
+    public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source, Features features) =>
         RecordFormat.TryRead(ref source, out var database, Databases.SystemDatabase)
-        && RecordFormat.TryRead(ref source, out var code, byte.MaxValue) && DataTypeTable.Find((ItemType)code, rules) is { } type
+        && RecordFormat.TryRead(ref source, out var code, byte.MaxValue) && DataTypeTable.Find((ItemType)code, features) is { } type
         && RecordFormat.TryRead(ref source, out var expireAt) && expireAt > 0
         && RecordFormat.TryRead(ref source, out var elements, int.MaxValue)
         && RecordFormat.TryRead(ref source, out var auxiliary, int.MaxValue)

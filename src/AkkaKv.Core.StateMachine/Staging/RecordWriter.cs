@@ -29,8 +29,8 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
     public delegate void Sink(ReadOnlySpan<byte> record, long work);
 
-    /// <summary>The rules of a feature level that the receiving store has reached.</summary>
-    public Rules Rules { get; init; } = Rules.Current;
+    /// <summary>The features of a level that the receiving store has reached.</summary>
+    public Features Features { get; init; } = Features.Current;
 
     /// <summary>True until <see cref="WriteFragment"/> has written all of the collection or patch that was begun last.</summary>
     public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0 || _patch is not null;
@@ -53,7 +53,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
             .WriteTo(_record);
         if (collection is not null)
         {
-            var needsHashed = !Rules.OrdersSmallCollections && DataTypeTable.Of(collection).SequencedMax > 0;
+            var needsHashed = !Features.OrdersSmallCollections && DataTypeTable.Of(collection).SequencedMax > 0;
             _open = ((needsHashed ? new NameMap(elements).ToHashed() : elements).First, auxiliary);
             return;
         }

@@ -29,10 +29,10 @@ internal static class StagedDefinitions
         if (MergesCode(x, area)) MergeCode(ref x, area);
         var kept = new List<(SystemTable Table, HashValue Content)>();
         foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn)) kept.Add((table, x.GetTable(table)));
-        var definitions = x.Rules.StagesIndexes ? DerivedDefinitionsAfter(x, area) : default;
-        x.Log.Staging.Commit(holdsExpiry, x.Now, x.Rules);
+        var definitions = x.Features.StagesIndexes ? DerivedDefinitionsAfter(x, area) : default;
+        x.Log.Staging.Commit(holdsExpiry, x.Now, x.Features);
         foreach (var (table, content) in kept) x.SetTable(table, content);
-        if (x.Rules.StagesIndexes) ModuleTable.Definitions.OnCommitted(ref x, definitions);
+        if (x.Features.StagesIndexes) ModuleTable.Definitions.OnCommitted(ref x, definitions);
         if (users is not null && x.Shard is not { Id: > 0 }) x.Log.Users = users;
         x.RaiseDefinitionVersion();
         return true;
@@ -41,7 +41,7 @@ internal static class StagedDefinitions
     /// <summary>Returns false if the area's definitions cannot join the store's. The command then failed, or was too large.</summary>
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
-        if (x.Rules.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
+        if (x.Features.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
         if (!MergesCode(x, area)) return true;
         var (libraries, functions) = (area.GetTable(SystemTables.Libraries), area.GetTable(SystemTables.Functions));
         var scripts = area.GetTable(SystemTables.LoadedScripts).Count + area.GetTable(SystemTables.RecentScripts).Count;
@@ -69,7 +69,7 @@ internal static class StagedDefinitions
     {
         var cases = new List<KeptByRestore>();
         if (x.Shard is { } shard) cases.Add(shard.Id == 0 ? KeptByRestore.AtFirstShard : KeptByRestore.AtOtherShards);
-        if (!x.Rules.MergesCodeAtCommit) return cases;
+        if (!x.Features.MergesCodeAtCommit) return cases;
         if (area.Mode != StagingMode.Replace) cases.Add(KeptByRestore.WhenMerging);
         if (area.GetTable(SystemTables.LimitIsStaged).IsEmpty) cases.Add(KeptByRestore.WithoutScriptLimit);
         cases.Add(KeptByRestore.Always);
@@ -99,7 +99,7 @@ internal static class StagedDefinitions
     }
 
     private static bool MergesCode(in Execution x, StagingArea area) =>
-        x.Rules.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
+        x.Features.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
 
     /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
     private static void MergeCode(ref Execution x, StagingArea area)

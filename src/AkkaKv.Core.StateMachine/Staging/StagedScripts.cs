@@ -48,7 +48,7 @@ internal static class StagedScripts
         if (!SystemTables.Libraries.HasName(item.Key)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
-            if (writer.Rules.MergesCodeAtCommit)
+            if (writer.Features.MergesCodeAtCommit)
             {
                 writer.WriteDefinition(RecordKind.Library, NameTree.At(library), library.Value);
                 continue;
@@ -86,8 +86,8 @@ internal static class StagedScripts
     }
 
     /// <summary>Returns true for the only items that may be staged in the system database.</summary>
-    public static bool IsScriptCache(ItemHeader header, Rules rules) =>
+    public static bool IsScriptCache(ItemHeader header, Features features) =>
         SystemTables.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
         && (header.Elements <= Limits.ScriptsMax
-            || (rules.HasConfigurableLimits && SystemTables.LoadedScripts.HasName(header.Key)));
+            || (features.HasConfigurableLimits && SystemTables.LoadedScripts.HasName(header.Key)));
 }

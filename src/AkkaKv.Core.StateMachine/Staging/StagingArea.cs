@@ -64,7 +64,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
 
             // Only a command can be refused, and then needs its parts again.
             var held = Pending.MayBeCommand ? Pending.ToArray() : [];
-            if (Pending.Take(ref rest, x.Rules, allowance.StagedCopyBytes, out var record) is { } problem) return problem;
+            if (Pending.Take(ref rest, x.Features, allowance.StagedCopyBytes, out var record) is { } problem) return problem;
             if (record.Length > allowance.CommandBytes / 2) databases.Views.AbandonStagedParts();
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
             if (x.Budget.IsRefused)
@@ -103,9 +103,9 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             RecordKind.Item => _items.Begin(ref x, body),
             RecordKind.Elements => _items.Continue(ref x, body),
             RecordKind.Command => Execute(ref x, body),
-            RecordKind.Library when x.Rules.MergesCodeAtCommit => AddDefinition(ref x, kind, body),
-            RecordKind.Index when x.Rules.StagesIndexes => AddDefinition(ref x, kind, body),
-            RecordKind.Patch when x.Rules.HasPatches => ItemPatcher.Apply(ref x, databases, body),
+            RecordKind.Library when x.Features.MergesCodeAtCommit => AddDefinition(ref x, kind, body),
+            RecordKind.Index when x.Features.StagesIndexes => AddDefinition(ref x, kind, body),
+            RecordKind.Patch when x.Features.HasPatches => ItemPatcher.Apply(ref x, databases, body),
             _ => $"record kind {record[0]} is unknown",
         };
     }
@@ -126,22 +126,22 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         const CommandFlags Forbidden = CommandFlags.ReadOnly | CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Staging;
 
         // A command of a later level gets the same error on servers that know it and on servers that do not.
-        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty || !command.IsDecodableAt(x.Rules)
-            || command.Operation.Level > x.Rules.Level || command.Operation.Is(Forbidden))
+        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty || !command.IsDecodableAt(x.Features)
+            || command.Operation.Level > x.Features.Level || command.Operation.Is(Forbidden))
         {
             return "a record holds no write command";
         }
 
-        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.UploadedValueBytesMax, x.Rules);
+        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.UploadedValueBytesMax, x.Features);
         if (error is null)
         {
             using var reply = RecordedReplies.NewSingleReplyWriter();
             var context = x.Log.ForStaged(databases);
-            if (x.Rules.StagesLargeCommands && x.Log.LargeLimits is { } limits)
+            if (x.Features.StagesLargeCommands && x.Log.LargeLimits is { } limits)
                 context.LargeBudget = new LargeCommandBudget(limits, databases.UndoLog);
             scoped var hidden = new Execution(context, reply) { MayWriteAnyKey = true };
             hidden.Enter(command);
-            command.Operation.RunAt(x.Rules, ref hidden);
+            command.Operation.RunAt(x.Features, ref hidden);
             x.Budget.ChargeBytes(hidden.Budget.Work);
             if (context.LargeBudget is { } large && hidden.Budget.IsExceeded)
             {
@@ -150,7 +150,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             }
             else if (hidden.Budget.IsRefused)
             {
-                if (x.Rules.StagesLargeCommands) x.Budget.RefuseAsTooLarge();
+                if (x.Features.StagesLargeCommands) x.Budget.RefuseAsTooLarge();
                 else reply.Error(LegacyErrors.StagedCommandTooLarge);
             }
 

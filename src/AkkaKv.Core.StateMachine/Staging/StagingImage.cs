@@ -10,12 +10,12 @@ namespace AkkaKv.Core.Staging;
 internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
 {
     /// <summary>Returns null if the bytes are malformed.</summary>
-    public static StagingImage? Read(ReadOnlySpan<byte> source, Rules rules)
+    public static StagingImage? Read(ReadOnlySpan<byte> source, Features features)
     {
         var tags = 0L;
         if (!RecordFormat.TryRead(ref source, out var committed) || !RecordFormat.TryRead(ref source, out var keys)
             || !RecordFormat.TryRead(ref source, out var hold)
-            || (rules.AnnouncesRestores && !RecordFormat.TryRead(ref source, out tags, max: 1)))
+            || (features.AnnouncesRestores && !RecordFormat.TryRead(ref source, out tags, max: 1)))
         {
             return null;
         }
@@ -31,17 +31,17 @@ internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
         }
 
         var hasOpenItem = !source.IsEmpty;
-        var openItem = hasOpenItem ? ItemHeader.Read(ref source, Rules.Current) : null;
+        var openItem = hasOpenItem ? ItemHeader.Read(ref source, Features.Current) : null;
         return source.IsEmpty && hasOpenItem == openItem is not null
             ? new StagingImage(commit, new AreaImage(id, (StagingMode)mode, deadline, offset, (uint)checksum, openItem))
             : null;
     }
 
-    public void WriteTo(IBufferWriter<byte> output, Rules rules)
+    public void WriteTo(IBufferWriter<byte> output, Features features)
     {
         foreach (var number in (ReadOnlySpan<long>)[LastCommit.Id, LastCommit.Keys, LastCommit.HoldsExpiryUntil ?? 0])
             output.WriteVarint(number);
-        if (rules.AnnouncesRestores) output.WriteVarint(LastCommit.TagsChangeIds ? 1 : 0);
+        if (features.AnnouncesRestores) output.WriteVarint(LastCommit.TagsChangeIds ? 1 : 0);
         if (Area is null) return;
         foreach (var number in (ReadOnlySpan<long>)[Area.Id, (long)Area.Mode, Area.Deadline, Area.Offset, Area.Checksum])
             output.WriteVarint(number);

@@ -56,11 +56,11 @@ internal sealed class StagingState(Databases live) : IStatePart
     }
 
     /// <summary>Opens an area, and drops the one that was open.</summary>
-    public void Begin(long id, StagingMode mode, LogIndex index, long now, Rules rules)
+    public void Begin(long id, StagingMode mode, LogIndex index, long now, Features features)
     {
         if (id == Area?.Id || id == LastCommit.Id) return;
         var area = new StagingArea(id, mode, live.CreateHidden()) { Deadline = now + TimeoutMilliseconds };
-        StagedScripts.Inherit(live, area.Databases, includesCode: mode != StagingMode.Replace && !rules.MergesCodeAtCommit, index);
+        StagedScripts.Inherit(live, area.Databases, includesCode: mode != StagingMode.Replace && !features.MergesCodeAtCommit, index);
         Area = area;
     }
 
@@ -92,12 +92,12 @@ internal sealed class StagingState(Databases live) : IStatePart
     }
 
     /// <summary>Replaces the contents of all databases with those of the open area, in constant time.</summary>
-    public void Commit(bool holdsExpiry, long now, Rules rules)
+    public void Commit(bool holdsExpiry, long now, Features features)
     {
         var area = Area!;
-        live.ReplaceWith(area.Databases, rules);
+        live.ReplaceWith(area.Databases, features);
         Area = null;
-        LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: rules.AnnouncesRestores);
+        LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: features.AnnouncesRestores);
         SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
     }
 
@@ -106,17 +106,17 @@ internal sealed class StagingState(Databases live) : IStatePart
     {
         if (Area is null && LastCommit == StagingCommit.None) return null;
         var image = new StagingImage(LastCommit, Area?.ToImage());
-        return rules =>
+        return features =>
         {
             var output = new ArrayBufferWriter<byte>();
-            image.WriteTo(output, rules);
+            image.WriteTo(output, features);
             return output.WrittenMemory;
         };
     }
 
-    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last)
     {
-        if (!rules.HasStaging || StagingImage.Read(bytes, rules) is not { } image) return false;
+        if (!features.HasStaging || StagingImage.Read(bytes, features) is not { } image) return false;
         LastCommit = image.LastCommit;
         SetHold(LastCommit.HoldsExpiryUntil);
         Area = image.Area is { } area ? new StagingArea(area, live.CreateHidden()) : null;

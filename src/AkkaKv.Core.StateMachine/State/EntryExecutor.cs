@@ -48,7 +48,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     {
         (context.Index, context.Timestamp) = (entry.Index, entry.Timestamp);
         _isFirst = true;
-        _databases.Removals.Begin(entry.Index, context.Rules);
+        _databases.Removals.Begin(entry.Index, context.Features);
         _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : _databases.Budget;
         var payload = KeyValueState.RequestsOf(entry).Span;
@@ -61,7 +61,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             (_postponed, _memory.HasUsedRoom) = (null, false);
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
-            if (context.Rules.HasChecksum) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
+            if (context.Features.HasChecksum) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
             if (results.IsEmpty) outcome = _postponed ?? outcome;
             if (_memory.HasUsedRoom || _postponed == RequestOutcome.WaitsForEviction)
                 sink.OnEvictionRoom(request.SessionId, _memory.HasUsedRoom, wasTurnedAway: _postponed == RequestOutcome.WaitsForEviction);
@@ -157,7 +157,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         return bytes.Length == upload.Length && Crc32C.Compute(bytes) == upload.Checksum
             && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty
             && command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
-            && RequestCodec.IsLoggable(command, isInternal: false, context.Rules)
+            && RequestCodec.IsLoggable(command, isInternal: false, context.Features)
             && upload.Commands == 1 + command.Operation.InnerNumbersOf(command.Arguments);
     }
 

@@ -75,14 +75,14 @@ public sealed partial class KeyValueState
     /// <summary>
     /// The feature level that the applied log has reached. Neither the log nor the state holds anything of a higher level (rule R22).
     /// </summary>
-    public int Level => Rules.Level;
+    public int Level => Features.Level;
 
-    internal Rules Rules => _executor.Context.Rules;
+    internal Features Features => _executor.Context.Features;
 
     internal ApplyContext Context => _executor.Context;
 
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
-    internal StateChecksum? Checksum => Rules.HasChecksum ? _executor.Checksum : null;
+    internal StateChecksum? Checksum => Features.HasChecksum ? _executor.Checksum : null;
 
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
@@ -215,7 +215,7 @@ public sealed partial class KeyValueState
         Staging.Area?.Databases.TrimScripts(commandBytes);
         Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
         CompactSlabs();
-        if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
+        if (Features.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }
 
     /// <summary>The second half of <see cref="Apply"/>: makes an executed entry visible to readers and notifies listeners.</summary>
@@ -321,7 +321,7 @@ public sealed partial class KeyValueState
             Timestamp = Timestamp,
             ExpiryTime = ExpiryTime,
             Registry = Stores,
-            Rules = Rules,
+            Features = Features,
             Shard = Shard,
             Checksum = _executor.Checksum,
             Parts = isWhole ? Parts.Capture() : [],
@@ -346,14 +346,14 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(!IsMetadataOnly && cluster != Cluster && position.Index > AppliedIndex);
         var import = Shard?.Incoming is null ? null : Staging.Area; // It may hold the only copy of released slots.
-        var rules = Rules.HasRosters ? Rules : Rules.V4;
+        var features = Features.HasRosters ? Features : Features.V4;
         var view = new PointInTimeView
         {
             Cluster = cluster,
             Position = position,
             Timestamp = Timestamp,
             Registry = registry,
-            Rules = rules,
+            Features = features,
             Shard = Shard,
             Parts = Parts.Capture().FindAll(part => part.Block is not (SnapshotBlock.Removals or SnapshotBlock.MemoryLimits)
                 && (part.Block != Staging.Block || import is not null)),
@@ -415,7 +415,7 @@ public sealed partial class KeyValueState
     internal void RestoreLevel(int level)
     {
         RequireLevel(level);
-        _executor.Context.Rules = Rules.At(level);
+        _executor.Context.Features = Features.At(level);
     }
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;

@@ -170,7 +170,7 @@ public sealed partial class KeyValueState : IWholeState
             var (libraries, functions) = (FindTable(SystemTables.Libraries), FindTable(SystemTables.Functions));
             return (
                 (loaded?.ElementCount ?? 0) + (recent?.ElementCount ?? 0), libraries?.ElementCount ?? 0, functions?.ElementCount ?? 0,
-                new[] { loaded, recent, libraries, functions }.Sum(item => item?.Memory.At(Rules) ?? 0));
+                new[] { loaded, recent, libraries, functions }.Sum(item => item?.Memory.At(Features) ?? 0));
         }
     }
 
@@ -191,7 +191,7 @@ public sealed partial class KeyValueState : IWholeState
         Math.Max(0, _databases.UnusedSlabBytes + (Staging.Area?.Databases.UnusedSlabBytes ?? 0) - HeapSize.UncountedSlabBytes);
 
     /// <summary><see cref="MemoryBytes"/> without derived state and unused slabs. It is the same on all replicas.</summary>
-    internal long StoredBytes => _databases.Memory.At(Rules) + SessionBytes + StagedBytes + UserBytes;
+    internal long StoredBytes => _databases.Memory.At(Features) + SessionBytes + StagedBytes + UserBytes;
 
     /// <summary>The part of <see cref="MemoryBytes"/> that uploads and recorded results occupy.</summary>
     internal long SessionBytes => _sessions.MemoryBytes;
@@ -200,7 +200,7 @@ public sealed partial class KeyValueState : IWholeState
     internal long TransientBytes => SessionBytes + (Staging.Area?.Pending.MemoryBytes ?? 0);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that users occupy.</summary>
-    internal long UserBytes => Users is { } users && Rules.HasMemoryLimits ? users.MemoryBytes : 0;
+    internal long UserBytes => Users is { } users && Features.HasMemoryLimits ? users.MemoryBytes : 0;
 
     /// <summary>The logged memory limits as of the last applied request; null until the leader's server has logged any.</summary>
     internal MemoryLimits? MemoryLimits => Parts.MemoryLimits.Published?.Value;
@@ -214,16 +214,16 @@ public sealed partial class KeyValueState : IWholeState
     internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, derived state, scripts and functions occupy.</summary>
-    internal long DataBytes => _databases.Memory.At(Rules) + Derived.MemoryBytes;
+    internal long DataBytes => _databases.Memory.At(Features) + Derived.MemoryBytes;
 
     /// <summary>The memory of the collections that are no records, including staged ones.</summary>
     internal long LargeCollectionBytes => _databases.LargeCollectionBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
 
     /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
-    internal long LockBytes => _databases.LockMemory.At(Rules);
+    internal long LockBytes => _databases.LockMemory.At(Features);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that a restore or import has staged and not yet committed.</summary>
-    public long StagedBytes => Staging.Memory.At(Rules);
+    public long StagedBytes => Staging.Memory.At(Features);
 
     /// <summary>
     /// Reads one key, unless an unapplied entry affects it. Lock-free. The caller must check its lease before and after.
@@ -374,7 +374,7 @@ public sealed partial class KeyValueState : IWholeState
 
     internal KeyTable? TableOf(int database) => _databases.Find(database)?.Table;
 
-    Rules IWholeState.Rules => Rules;
+    Features IWholeState.Features => Features;
 
     ClusterSettings IWholeState.Settings => Settings;
 

@@ -45,10 +45,10 @@ internal sealed class StateDigest
     {
         var (epoch, index) = view.Position;
         Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Ordinal, (long)epoch.Nonce, view.Timestamp);
-        Add("feature level", [], view.Rules.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
+        Add("feature level", [], view.Features.Level, view.Features.HasChecksum ? (long)view.Checksum.Value : 0);
         Add("servers", view.Registry.Encode());
         Add("command outcomes", Encode(view.Outcomes ?? OutcomesImage.After(view.Position)));
-        foreach (var part in view.Parts) Add(part.Name, part.Encode(Rules.Current).Span);
+        foreach (var part in view.Parts) Add(part.Name, part.Encode(Features.Current).Span);
         foreach (var bytes in view.StagedBytes) AddStagedBytes(bytes);
         foreach (var (ordinal, session, id, buffer, received, deadline) in view.Uploads)
             AddUpload(ordinal, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));

@@ -71,7 +71,7 @@ internal static class AccessCommands
     private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Gateway.Settings.Users);
 
     private static string ArgumentOf(CommandContext context, UserList users) =>
-        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Rules));
+        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Features));
 
     private static string[] From(RequestArguments arguments, int index)
     {

@@ -42,7 +42,7 @@ internal static class ClusterConfig
     public static string? Validate(IReplicaView view, ClusterSetting setting, string text)
     {
         if (setting.Parse(text) is not { } value) return setting.Rule;
-        if (!view.State.Rules.HasClusterSettings)
+        if (!view.State.Features.HasClusterSettings)
             return "it applies to all servers, and some still run an older release; upgrade them first";
         return setting == ClusterSetting.MaxMemory && view.Status.ConfiguredMemoryLimit.Max is > 0 and var max && value > max
             ? string.Create(CultureInfo.InvariantCulture, $"it exceeds a server's max-memory of {max} bytes; raise that first")

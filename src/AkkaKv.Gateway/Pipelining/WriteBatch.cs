@@ -112,16 +112,16 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     }
 
     /// <summary>Adds a command, or its error reply if it is invalid.</summary>
-    /// <param name="rules">The rules of the committed feature level. Syntax of a later level must not enter the log.</param>
+    /// <param name="features">The features of the committed level. Syntax of a later level must not enter the log.</param>
     /// <param name="shortage">Null if commands may add data.</param>
     /// <param name="database">The command's database.</param>
     /// <param name="isSuppressed">True if CLIENT REPLY suppresses the reply.</param>
     /// <param name="user">The client's user, whose permissions limit a script.</param>
     public void Add(
-        Operation operation, RequestArguments arguments, Rules rules, Shortage? shortage, int database, bool isSuppressed, User user)
+        Operation operation, RequestArguments arguments, Features features, Shortage? shortage, int database, bool isSuppressed, User user)
     {
         var settings = gateway.Settings;
-        var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, rules);
+        var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, features);
         if (shortage?.Refuses(operation) == true)
             error ??= StatusErrors.For(shortage.Status);
         if (error is not null)
@@ -135,7 +135,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             // During a shortage a script may still delete.
             var valueBytesMax = shortage is null || LockReserve.FitsReserve(operation, arguments, gateway.View.State)
                 ? settings.ValueBytesMax
-                : shortage.ScriptLimitAt(rules);
+                : shortage.ScriptLimitAt(features);
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
             HasScripts = true;
         }

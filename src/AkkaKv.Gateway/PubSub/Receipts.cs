@@ -88,7 +88,7 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     private long Survey(long wanted, long now)
     {
         var (status, end, isAnyBehind) = (view.Status, publications.Position, false);
-        if (!view.State.Rules.OrdersAllMessages)
+        if (!view.State.Features.OrdersAllMessages)
             return end; // Earlier releases send no receipts.
 
         var arrived = end;

@@ -30,7 +30,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     {
         var state = gateway.View.State;
         var name = user.IsUnrestricted ? null : user.Name;
-        if (state.Rules.HasScriptContext)
+        if (state.Features.HasScriptContext)
         {
             var permissions = name is not null && state.Users is null ? _configuredPermissions.GetValueOrDefault(name) : null;
             var mayPublish = script.Operation is ScriptOperation && !script.Operation.Is(CommandFlags.ReadOnly);

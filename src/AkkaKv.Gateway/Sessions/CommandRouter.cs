@@ -75,7 +75,7 @@ internal static class CommandRouter
     {
         if (operation is IBlockingCommand blocking && !client.HasAny(RoutingFlags.Attempt)
             && (client.HasAny(RoutingFlags.Blocked)
-                || (operation.CheckAt(Rules.Current, arguments) is null && blocking.TimeoutIn(arguments) is not null)))
+                || (operation.CheckAt(Features.Current, arguments) is null && blocking.TimeoutIn(arguments) is not null)))
         {
             return new(RouteKind.Blocking);
         }

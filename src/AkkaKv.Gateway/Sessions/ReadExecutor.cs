@@ -288,7 +288,7 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         var operation = Operation;
-        if (operation.CheckAt(Rules.Current, _requests.Arguments) is { } error)
+        if (operation.CheckAt(Features.Current, _requests.Arguments) is { } error)
         {
             _context.Replies.Error(error);
             return ReadOutcome.Done;

@@ -218,7 +218,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     /// <see cref="RespLimits.HeaderBytesMax"/> more than the log.
     /// </summary>
     private bool IsTooLongForLog(int bytes) =>
-        _parser.Arguments(Input.Unread) is { Count: > 0 } arguments && gateway.View.State.Rules.HasLargeCommands
+        _parser.Arguments(Input.Unread) is { Count: > 0 } arguments && gateway.View.State.Features.HasLargeCommands
         && bytes - ((arguments.Count + 1L) * RespLimits.HeaderBytesMax) > gateway.CommandBytesMax + SlackBytes
         && CommandTable.Find(arguments[0]) is Operation operation && operation.Is(CommandFlags.Write);
 

@@ -92,7 +92,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
         if (Batch.IsEmpty)
             _shortage = _gateway.View.Status.Shortage;
         Batch.Add(
-            operation, arguments, _gateway.View.State.Rules, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
+            operation, arguments, _gateway.View.State.Features, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
 
@@ -101,7 +101,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     {
         if (_gateway.View.Status.Shortage is { } shortage && shortage.Refuses(operation))
             return StatusErrors.For(shortage.Status);
-        Batch.Add(operation, arguments, _gateway.View.State.Rules, null, _client.Database, isSuppressed: false, _client.User!);
+        Batch.Add(operation, arguments, _gateway.View.State.Features, null, _client.Database, isSuppressed: false, _client.User!);
         return null;
     }
 

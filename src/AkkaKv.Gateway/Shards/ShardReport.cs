@@ -34,7 +34,7 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
     /// <summary>The store's feature level.</summary>
     public int Level { get; init; }
 
-    public Rules Rules => Rules.At(Level);
+    public Features Features => Features.At(Level);
 
     /// <summary>The keys of all databases, without those of released slots.</summary>
     public long Keys { get; init; }

@@ -99,7 +99,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// True if PUBLISH goes through the log, where it keeps its position among the messages of the scripts. It would overtake a queued
     /// change of subscriptions there, which takes effect only while the reply is written.
     /// </summary>
-    private bool LogsMessages => _hasMessages && HasScripts && !_changesSubscriptions && gateway.View.State.Rules.OrdersAllMessages;
+    private bool LogsMessages => _hasMessages && HasScripts && !_changesSubscriptions && gateway.View.State.Features.OrdersAllMessages;
 
     /// <summary>True if the local commands, which run while the reply of EXEC is written, need the thread pool.</summary>
     public bool HasSlowReply { get; private set; }
@@ -152,11 +152,11 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
-        var rules = gateway.View.State.Rules;
-        if (Transaction.CommandsMaxAt(rules) is var commandsMax && Count >= commandsMax)
+        var features = gateway.View.State.Features;
+        if (Transaction.CommandsMaxAt(features) is var commandsMax && Count >= commandsMax)
             return $"ERR a transaction cannot have more than {commandsMax} commands";
         if (command is Operation operation)
-            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, rules);
+            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, features);
         return _expensiveCommands == ExpensiveCommandsMax && IsExpensive(command, isSlow)
             ? $"ERR max-command-time allows {ExpensiveCommandsMax} slow server commands, such as CLIENT LIST, in one transaction"
             : null;

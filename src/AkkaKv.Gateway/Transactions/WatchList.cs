@@ -40,19 +40,19 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     /// <returns>False if the read must go to the replica. The caller then truncates the list.</returns>
     public bool TryAdd(ReadOnlySpan<byte> name, int database, KeyValueState? state)
     {
-        var rules = view.State.Rules;
+        var features = view.State.Features;
         var key = new WatchedKey(name.ToArray(), database) { LastWrite = view.State.LastWriteTo(name) };
         _keys.Add(key);
         Bytes += name.Length + OverheadBytes;
-        if (!TryRead(key, rules, state))
+        if (!TryRead(key, features, state))
             return false;
-        if (key.Seen.Version != Transaction.Absent || !rules.HasRemovalHistory)
+        if (key.Seen.Version != Transaction.Absent || !features.HasRemovalHistory)
             return true;
 
         // The key may have been created before it was registered, so it is read again.
         absentKeys.Add(key);
         _registeredBytes += RegistrationBytes + name.Length;
-        if (!TryRead(key, rules, state))
+        if (!TryRead(key, features, state))
             return false;
         if (key.Seen.Version != Transaction.Absent)
             Unregister(key);
@@ -86,15 +86,15 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
         absentKeys.Remove(key);
     }
 
-    private bool TryRead(WatchedKey key, Rules rules, KeyValueState? state)
+    private bool TryRead(WatchedKey key, Features features, KeyValueState? state)
     {
         if (state is null)
         {
             return view.Reads.TryBorrow(
-                key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, rules), new RecordItem(), key.Database);
+                key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, features), new RecordItem(), key.Database);
         }
 
-        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database, ItemAccess.View), state.AppliedIndex, rules);
+        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database, ItemAccess.View), state.AppliedIndex, features);
         return true;
     }
 

@@ -44,7 +44,7 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
 
     private static bool Blocks(CommandSpec spec, string command, ReadOnlyMemory<byte>[] arguments) =>
         spec is Operation operation and IBlockingCommand blocking && new OwnedRequest(command, arguments).Arguments is var request
-        && operation.Accepts(request.Count) && operation.CheckAt(Rules.Current, request) is null
+        && operation.Accepts(request.Count) && operation.CheckAt(Features.Current, request) is null
         && blocking.TimeoutIn(request) is not null;
 
     /// <summary>Returns a request in RESP.</summary>

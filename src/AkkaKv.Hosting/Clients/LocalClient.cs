@@ -20,7 +20,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
     private static readonly TimeSpan SlotPollInterval = TimeSpan.FromMilliseconds(5);
 
     private int ValueBytesMax =>
-        view.State.Rules.HasLargeCommands ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+        view.State.Features.HasLargeCommands ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
 
     /// <summary>
     /// Waits for the replica's reply. A running replica replies within the request timeout, unless large commands delay it (rule R27).
@@ -45,11 +45,11 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
-        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Rules) is { } error)
+        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Features) is { } error)
         {
             // A server that is not ready may not have applied the entry that raised the feature level.
             throw !view.Status.Ready
-                && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, Rules.Current) is null
+                && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, Features.Current) is null
                 ? KeyValueStoreException.FromError(StatusErrors.For(ReplyStatus.Loading, view))
                 : new KeyValueStoreException(error);
         }

@@ -30,7 +30,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     /// <inheritdoc/>
     public async Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command)
     {
-        if (FindProblem(command.Span, view.State.Rules) is { } problem) return Error(problem);
+        if (FindProblem(command.Span, view.State.Features) is { } problem) return Error(problem);
         while (true)
         {
             var reply = await SendToReplicaAsync(command).ConfigureAwait(false);
@@ -71,15 +71,15 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     public Task DeliverAsync(ReadOnlyMemory<byte> messages) =>
         gateway.Gateway?.CrossShardMessages.DeliverAsync(messages) ?? Task.CompletedTask;
 
-    private static string? FindProblem(ReadOnlySpan<byte> bytes, Rules rules)
+    private static string? FindProblem(ReadOnlySpan<byte> bytes, Features features)
     {
         if (!new OperationReader().TryRead(ref bytes, out var command) || !bytes.IsEmpty || command.Database != 0)
             return DefinitionCoordinator.UnknownCallError;
         var operation = command.Operation;
-        if (!IsAllowed(operation, command.Arguments, rules)) return $"ERR '{operation.Name}' cannot be sent to another shard";
-        if (operation.Level > rules.Level)
-            return $"ERR '{operation.Name}' needs feature level {operation.Level}, but the shard has {rules.Level}";
-        return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules);
+        if (!IsAllowed(operation, command.Arguments, features)) return $"ERR '{operation.Name}' cannot be sent to another shard";
+        if (operation.Level > features.Level)
+            return $"ERR '{operation.Name}' needs feature level {operation.Level}, but the shard has {features.Level}";
+        return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, features);
     }
 
     /// <summary>Returns true for a data command that names a key and cannot block.</summary>
@@ -107,10 +107,10 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     }
 
     /// <summary>A call moves slots, or changes definitions. Commands on keys need the gateway's checks.</summary>
-    private static bool IsAllowed(Operation operation, RequestArguments arguments, Rules rules) =>
+    private static bool IsAllowed(Operation operation, RequestArguments arguments, Features features) =>
         operation is ShardOperation or UsersOperation or DefinitionCommand
         || (operation.Is(CommandFlags.Write) && operation.Name.Split('|') is ["function" or "script", _])
-        || (operation is ScriptInContext && operation.Validate(arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules) is null
+        || (operation is ScriptInContext && operation.Validate(arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, features) is null
             && DefinitionChanges.FindIndexChange(operation, arguments) is not null);
 
     private static LinkFrame Result(ReadOnlySpan<byte> result)

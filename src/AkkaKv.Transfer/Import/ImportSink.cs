@@ -46,7 +46,7 @@ internal sealed class ImportSink(
 
         if (type is not CollectionType collection)
         {
-            if (!DumpedString.TryRead(ref content, out var text, Rules.Current) || !text.TryOpen(out var value))
+            if (!DumpedString.TryRead(ref content, out var text, Features.Current) || !text.TryOpen(out var value))
                 return DumpedElements.BadFormat;
             if (value.Length > Limits.UploadedValueBytesMax)
                 RejectTooLarge(key, type);

@@ -41,7 +41,7 @@ internal sealed class StagingClient : IDisposable
     private readonly int _chunkBytes;
 
     /// <summary>Null if the store does not report its feature level.</summary>
-    private readonly Rules? _rules;
+    private readonly Features? _features;
     private readonly ManualResetEventSlim _stop = new();
     private volatile string? _lost;
     private long _chunkWork;
@@ -59,9 +59,9 @@ internal sealed class StagingClient : IDisposable
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = Send(ShortTimeout, "SHARD", "STATE");
-        _rules = report.IsError ? null : ShardReport.Parse(report).Rules;
-        MayStageIndexes = _rules?.StagesIndexes ?? report.HasErrorPrefix("NOPERM");
-        _records = new RecordWriter(Append) { Rules = _rules ?? Rules.V3 };
+        _features = report.IsError ? null : ShardReport.Parse(report).Features;
+        MayStageIndexes = _features?.StagesIndexes ?? report.HasErrorPrefix("NOPERM");
+        _records = new RecordWriter(Append) { Features = _features ?? Features.V3 };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
 
@@ -142,8 +142,8 @@ internal sealed class StagingClient : IDisposable
     /// <summary>Returns users as the commit sends them. Throws if the servers are known to refuse them.</summary>
     public byte[] EncodeUsers(UserList users)
     {
-        var encoded = UserArgument.Encode(users, _rules ?? Rules.V5);
-        return _rules is null || UserArgument.Decode(encoded, _rules, out _) is null ? encoded : throw new StoreUnchangedException(
+        var encoded = UserArgument.Encode(users, _features ?? Features.V5);
+        return _features is null || UserArgument.Decode(encoded, _features, out _) is null ? encoded : throw new StoreUnchangedException(
             $"A server runs an earlier release, which would misread one of the backup's users. {Unchanged} Upgrade all servers first.");
     }
 

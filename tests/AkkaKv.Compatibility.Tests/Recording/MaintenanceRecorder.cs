@@ -126,7 +126,7 @@ internal static class MaintenanceRecorder
         client.Require("FUNCTION", "LOAD", "#!lua name=meanwhile\nredis.register_function('meanwhile', function() return 1 end)");
         client.Require("SCRIPT", "LOAD", "return 'meanwhile'");
         Assert.Null(UserList.Read(Users + " %R~* %W~*", out var users));
-        area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users, Rules.V6)));
+        area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users, Features.V6)));
 
         string[] readTime = ["EVAL", "return redis.call('RPUSH', KEYS[1], redis.call('TIME')[2])", "1", "times"];
         client.Pipeline([readTime, readTime, readTime]);

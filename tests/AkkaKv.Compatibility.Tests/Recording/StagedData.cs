@@ -31,12 +31,12 @@ internal sealed class StagedData
             _records.Write(record);
         })
         {
-            Rules = Fixture.Load(backup).Rules,
+            Features = Fixture.Load(backup).Features,
         };
         var reader = new SnapshotReader(loadsItems: false, (database, item) =>
         {
             writer.Write(database, item);
-            if (writer.Rules.HasPatches && database < Limits.DatabasesMax) PatchAndRevert(writer, database, item);
+            if (writer.Features.HasPatches && database < Limits.DatabasesMax) PatchAndRevert(writer, database, item);
         });
         reader.Append(File.ReadAllBytes(backup));
         reader.Complete();

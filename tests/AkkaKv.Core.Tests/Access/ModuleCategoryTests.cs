@@ -21,7 +21,7 @@ public sealed class ModuleCategoryTests
         Assert.Equal("OK", SetUser(FeatureLevel.V6, rule));
         Assert.Equal(SetUser(FeatureLevel.V5, unknown).Replace(unknown, rule, StringComparison.Ordinal), SetUser(FeatureLevel.V5, rule));
         Assert.StartsWith("-ERR", SetUser(FeatureLevel.V5, rule), StringComparison.Ordinal);
-        Assert.NotNull(UserArgument.Decode(TestLog.Bytes($"user ada {rule}"), Rules.V5, out _));
+        Assert.NotNull(UserArgument.Decode(TestLog.Bytes($"user ada {rule}"), Features.V5, out _));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class ModuleCategoryTests
     {
         Assert.Null(UserList.Read("user ada on ~* +@read +json.set -@json +json.get +@bloom -bf.reserve", out var users));
 
-        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Rules.V5), Rules.V5, out var decoded));
+        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Features.V5), Features.V5, out var decoded));
         Assert.Equal(AllowedFor(users), AllowedFor(decoded));
         Assert.Equal(["json.get"], AllowedFor(decoded).Where(static name => name.StartsWith("json", StringComparison.Ordinal)));
     }

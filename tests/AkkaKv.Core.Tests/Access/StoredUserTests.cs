@@ -20,7 +20,7 @@ public sealed class StoredUserTests
     {
         var users = ListOf(user);
 
-        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Rules.V6), Rules.V6, out var logged));
+        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Features.V6), Features.V6, out var logged));
         UserList?[] copies = [UserCodec.Decode(UserCodec.Encode(users)), LegacyUserText.Decode(users.ToString()), logged];
 
         Assert.All(copies, copy => Assert.True(copy?.IsSameAs(users)));
@@ -31,7 +31,7 @@ public sealed class StoredUserTests
     [MemberData(nameof(OddUsers))]
     public void A_store_below_level_6_refuses_what_it_would_misread(string user)
     {
-        var argument = TestLog.Text(UserArgument.Encode(ListOf(user), Rules.V6));
+        var argument = TestLog.Text(UserArgument.Encode(ListOf(user), Features.V6));
 
         Assert.NotNull(TestCommands.ValidateAt(FeatureLevel.V5, "ACL", "LOAD", argument));
         Assert.Null(TestCommands.ValidateAt(FeatureLevel.V6, "ACL", "LOAD", argument));
@@ -42,7 +42,7 @@ public sealed class StoredUserTests
     {
         var users = ListOf("app,on,~app:*,(%R~other:* +get)");
 
-        Assert.Equal(users.ToString(), TestLog.Text(UserArgument.Encode(users, Rules.V6)));
+        Assert.Equal(users.ToString(), TestLog.Text(UserArgument.Encode(users, Features.V6)));
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class StoredUserTests
     [InlineData("app,%R~*,~app:*,%W~*")]
     public void A_store_below_level_6_gets_the_same_permissions_without_redundant_patterns(string user)
     {
-        Assert.Null(UserArgument.Decode(UserArgument.Encode(ListOf(user), Rules.V5), Rules.V5, out var logged));
+        Assert.Null(UserArgument.Decode(UserArgument.Encode(ListOf(user), Features.V5), Features.V5, out var logged));
 
         Assert.True(logged.IsSameAs(ListOf("app,~*")));
     }

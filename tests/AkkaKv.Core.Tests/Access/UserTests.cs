@@ -37,7 +37,7 @@ public sealed class UserTests
     {
         Assert.Null(new User("joe").Change(["~voil\u00C3\u00A0"], out var user));
 
-        Assert.Null(UserList.ReadUntrimmed(user.ToString(), Rules.Current, out var list));
+        Assert.Null(UserList.ReadUntrimmed(user.ToString(), Features.Current, out var list));
         Assert.Equal(user.ToString(), list.Find("joe")!.ToString());
     }
 

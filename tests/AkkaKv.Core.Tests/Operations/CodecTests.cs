@@ -55,15 +55,15 @@ public sealed class CodecTests
     [InlineData("MSETEX 2 k v", 1, false)]
     [InlineData("OPENSESSION 1 5", 1, false)]
     public void Only_valid_commands_enter_the_log(string line, int count, bool isValid) =>
-        Assert.Equal(isValid, RequestCodec.Validate(Request(session: 7, count, Encode(line)), _reader, Rules.Current));
+        Assert.Equal(isValid, RequestCodec.Validate(Request(session: 7, count, Encode(line)), _reader, Features.Current));
 
     [Fact]
     public void Internal_and_client_commands_require_their_own_session_type()
     {
-        Assert.True(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 2 5")), _reader, Rules.Current));
-        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 32 5")), _reader, Rules.Current));
-        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("SET k v")), _reader, Rules.Current));
-        Assert.False(RequestCodec.Validate(Request(session: -1, 1, Encode("SET k v")), _reader, Rules.Current));
+        Assert.True(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 2 5")), _reader, Features.Current));
+        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 32 5")), _reader, Features.Current));
+        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("SET k v")), _reader, Features.Current));
+        Assert.False(RequestCodec.Validate(Request(session: -1, 1, Encode("SET k v")), _reader, Features.Current));
     }
 
     [Theory]
@@ -79,7 +79,7 @@ public sealed class CodecTests
         writer.Add(name, new string('k', first), new string('v', second));
         var rest = writer.Written;
         Assert.True(_reader.TryRead(ref rest, out var command));
-        Assert.Equal(error, command.Operation.Validate(command.Arguments, 20, 30, Rules.Current));
+        Assert.Equal(error, command.Operation.Validate(command.Arguments, 20, 30, Features.Current));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class CodecTests
             {
                 // Higher than any sequence number that the test log uses.
                 var request = Request(session, 1, bytes, sequence: 1_000_000 + i);
-                if (!RequestCodec.Validate(request, _reader, Rules.Current)) continue;
+                if (!RequestCodec.Validate(request, _reader, Features.Current)) continue;
                 var entry = log.NextEntry(request);
                 log.State.MarkPending(entry);
                 log.State.Apply(entry, log);
@@ -134,7 +134,7 @@ public sealed class CodecTests
     {
         byte[] commands = [.. Encode("FLUSHALL"), .. Encode("DEL k")];
         byte[] both = [.. Request(3, 2, commands, sequence: 4, low: 2), .. Request(5, 2, commands, sequence: 6, low: 1)];
-        Assert.True(RequestCodec.Validate(both, _reader, Rules.Current));
+        Assert.True(RequestCodec.Validate(both, _reader, Features.Current));
 
         ReadOnlySpan<byte> rest = both;
         Assert.True(RequestCodec.TryRead(ref rest, out var first));
@@ -144,7 +144,7 @@ public sealed class CodecTests
         Assert.True(second.Commands.SequenceEqual(commands));
         Assert.True(rest.IsEmpty);
         for (var length = 0; length < both.Length; length++)
-            Assert.Equal(length == both.Length / 2, RequestCodec.Validate(both.AsSpan(0, length), _reader, Rules.Current));
+            Assert.Equal(length == both.Length / 2, RequestCodec.Validate(both.AsSpan(0, length), _reader, Features.Current));
     }
 
     [Fact]

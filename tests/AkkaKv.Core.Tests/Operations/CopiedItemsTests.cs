@@ -57,7 +57,7 @@ public sealed class CopiedItemsTests
 
         long ChargeOf(ItemAccess access)
         {
-            var scope = databases.BeginScope(Rules.V6);
+            var scope = databases.BeginScope(Features.V6);
             databases.First.Remove(databases.First.LookupForWrite("k"u8, timestamp: 0, access).Item!);
             var charge = databases.UndoLog.AllocatedBytes;
             databases.EndScope(scope, rollsBack: true);

@@ -69,8 +69,8 @@ public sealed class LegacyCommandTests
     {
         var request = new TestLog().RequestBytes(session: 1, sequence: 1, low: 1, writer => writer.Add(command.Split(' ')));
 
-        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Rules.V2));
-        Assert.True(RequestCodec.Validate(request.Span, new OperationReader(), Rules.V3));
+        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Features.V2));
+        Assert.True(RequestCodec.Validate(request.Span, new OperationReader(), Features.V3));
     }
 
     [Fact]

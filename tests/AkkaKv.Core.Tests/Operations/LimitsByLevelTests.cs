@@ -56,9 +56,9 @@ public sealed class LimitsByLevelTests
         bytes = transaction.Written;
         Assert.True(new OperationReader().TryRead(ref bytes, out var outer));
 
-        Assert.False(RequestCodec.IsLoggable(command, isInternal: false, Rules.V3));
-        Assert.False(RequestCodec.IsLoggable(outer, isInternal: false, Rules.V3));
-        Assert.True(RequestCodec.IsLoggable(outer, isInternal: false, Rules.V4));
+        Assert.False(RequestCodec.IsLoggable(command, isInternal: false, Features.V3));
+        Assert.False(RequestCodec.IsLoggable(outer, isInternal: false, Features.V3));
+        Assert.True(RequestCodec.IsLoggable(outer, isInternal: false, Features.V4));
         Assert.Equal("[1100000]", RunLarge(_log, Default, writer => Transaction.Begin(writer, push, watched: 0)));
     }
 
@@ -75,7 +75,7 @@ public sealed class LimitsByLevelTests
     [Fact]
     public void The_longest_script_replaces_all_cached_ones()
     {
-        var longest = "return 1 --".PadRight(Rules.V4.ScriptBytesMax);
+        var longest = "return 1 --".PadRight(Features.V4.ScriptBytesMax);
         _log.Do("EVAL", "return 2", "0");
         Assert.Equal("1", RunLarge(Default with { MemoryBytes = Limits.CommandMemoryBytesMax }, "EVAL", longest, "0"));
         Assert.Equal(1, _log.State.ScriptsKept.Scripts);

@@ -37,7 +37,7 @@ public sealed class LockScriptTests
 
         Assert.Equal(tokens.Distinct().Order(), tokens);
         var clock = recovered.Parts.Single(static part => part.Block == SnapshotBlock.ScriptTime);
-        Assert.Equal(tokens[^1], BitConverter.ToInt64(clock.Encode(Rules.Current).Span));
+        Assert.Equal(tokens[^1], BitConverter.ToInt64(clock.Encode(Features.Current).Span));
     }
 
     [Fact]

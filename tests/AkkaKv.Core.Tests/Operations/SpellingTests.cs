@@ -89,7 +89,7 @@ public sealed class SpellingTests
         var request = new OwnedRequest("set", [.. "k v NX NX GET".Split(' ').Select(TestLog.Bytes)]);
         var set = OperationTable.Named("set");
 
-        Assert.Equal(KeyRights.Write, set.PermissionsIn(set.ToAuthorize(Rules.V5, request.Arguments)));
-        Assert.Equal(KeyRights.Both, set.PermissionsIn(set.ToAuthorize(Rules.V6, request.Arguments)));
+        Assert.Equal(KeyRights.Write, set.PermissionsIn(set.ToAuthorize(Features.V5, request.Arguments)));
+        Assert.Equal(KeyRights.Both, set.PermissionsIn(set.ToAuthorize(Features.V6, request.Arguments)));
     }
 }

@@ -149,7 +149,7 @@ public sealed class TransactionTests
         AkkaKv.Core.Operations.Transactions.Transaction.Begin(writer, queue, 0);
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        var error = frame.Operation.Validate(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current);
+        var error = frame.Operation.Validate(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Features.Current);
         Assert.Equal("ERR malformed transaction", error);
     }
 

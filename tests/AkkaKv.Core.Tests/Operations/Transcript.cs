@@ -28,7 +28,7 @@ internal static class Transcript
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100, Rules.At(level));
+        return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100, Features.At(level));
     }
 
     public static string? ValidateLegacy(string command) => Validate(command, FeatureLevel.V2);

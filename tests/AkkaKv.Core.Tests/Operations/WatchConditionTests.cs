@@ -60,11 +60,11 @@ public sealed class WatchConditionTests
     public void A_truncated_history_is_refused_or_ends_between_buckets()
     {
         RunAndAdvanceTime("SET k 1; DEL k");
-        var bytes = _log.State.Removals.Capture()!(Rules.Current);
+        var bytes = _log.State.Removals.Capture()!(Features.Current);
         var accepted = Enumerable.Range(0, bytes.Length + 1)
-            .Where(length => new RemovalHistory().TryLoad(bytes.Span[..length], Rules.Current, _log.State.AppliedIndex));
+            .Where(length => new RemovalHistory().TryLoad(bytes.Span[..length], Features.Current, _log.State.AppliedIndex));
         Assert.Equal([Limits.DatabasesMax, bytes.Length], accepted);
-        Assert.False(new RemovalHistory().TryLoad(bytes.Span, Rules.Current, LogIndex.Zero));
+        Assert.False(new RemovalHistory().TryLoad(bytes.Span, Features.Current, LogIndex.Zero));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class WatchConditionTests
         log.Do("DEL", "k");
         Assert.Null(log.State.Removals.Capture());
         var request = log.RequestBytes(log.Session, 9, 9, writer => Write(writer, "k", Watch("k")));
-        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Rules.V2));
+        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Features.V2));
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class WatchConditionTests
         }
     }
 
-    private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, Rules.V3);
+    private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, Features.V3);
 
     private static string Exec(TestLog log, string key, WatchCondition condition) =>
         log.Request(log.OpenSession(ordinal: 1, incarnation: 1), 1, 1, writer => Write(writer, key, condition)).Results;

@@ -17,7 +17,7 @@ public sealed class NotableEntriesTests
         Assert.False(IsNotable(static writer => writer.Add("SET", "a", "1")));
         Assert.False(IsNotable(static writer => writer.Add("FLUSHALL")));
         Assert.True(IsNotable(static writer => writer.Add("ACL", "DELUSER", "", "app")));
-        Assert.True(IsNotable(static writer => RaiseLevel.Write(writer, Rules.Current.Level + 1)));
+        Assert.True(IsNotable(static writer => RaiseLevel.Write(writer, Features.Current.Level + 1)));
         Assert.True(IsNotable(static writer =>
         {
             LargeCommand.Write(writer, State.TestLog.LargeLimits);

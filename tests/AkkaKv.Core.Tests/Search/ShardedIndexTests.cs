@@ -181,5 +181,5 @@ public sealed class ShardedIndexTests : IDisposable
     private ListedIndex Listed(int shard, string name) => _store.Shards[shard].State.Indexes.Catalog.Find(TestLog.Bytes(name))!;
 
     private string Describe(int shard) => Convert.ToHexString(
-        DefinitionPart.Encode(new DefinitionSet(_store.Shards[shard].State).ChangesSince(null, Rules.Current), int.MaxValue).Single());
+        DefinitionPart.Encode(new DefinitionSet(_store.Shards[shard].State).ChangesSince(null, Features.Current), int.MaxValue).Single());
 }

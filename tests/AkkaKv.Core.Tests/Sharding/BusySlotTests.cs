@@ -29,7 +29,7 @@ public sealed class BusySlotTests : IDisposable
     public void Large_key_that_changes_all_the_time_is_sent_only_once(ItemType type)
     {
         // A change of a filter or a sketch is sent as whole chunks. One in every step is more than the small link can carry.
-        var isSparse = DataTypeTable.Find(type, Rules.Current) is SparseType;
+        var isSparse = DataTypeTable.Find(type, Features.Current) is SparseType;
         if (isSparse)
         {
             _shards.Dispose();

@@ -297,7 +297,7 @@ public sealed class DefinitionTests : IDisposable
         Crc32C.Compute(Encode(shard)));
 
     private byte[] Encode(int shard) =>
-        DefinitionPart.Encode(new DefinitionSet(_shards[shard].State).ChangesSince(null, Rules.Current), int.MaxValue).Single();
+        DefinitionPart.Encode(new DefinitionSet(_shards[shard].State).ChangesSince(null, Features.Current), int.MaxValue).Single();
 
     private void RunFor(int milliseconds) => _shards.RunUntil(() => milliseconds-- == 0);
 

@@ -49,5 +49,5 @@ public sealed class BackupTimeTests
     [InlineData(FeatureLevel.V6, "0000000000000000", false)]
     [InlineData(FeatureLevel.V6, "FFFFFFFFFFFFFFFF", false)]
     public void Only_a_block_that_a_snapshot_can_have_loads(int level, string block, bool loads) =>
-        Assert.Equal(loads, new BackupTime().TryLoad(Convert.FromHexString(block), Rules.At(level), new LogIndex(1)));
+        Assert.Equal(loads, new BackupTime().TryLoad(Convert.FromHexString(block), Features.At(level), new LogIndex(1)));
 }

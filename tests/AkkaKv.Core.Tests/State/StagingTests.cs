@@ -267,7 +267,7 @@ public sealed class StagingTests
         _log.Do("STAGE", "END", "5");
         Assert.Equal("nil", Exec(held));
 
-        WatchCondition Watch() => WatchCondition.Of(_log.State.Peek("hash"u8), _log.State.AppliedIndex, Rules.V3);
+        WatchCondition Watch() => WatchCondition.Of(_log.State.Peek("hash"u8), _log.State.AppliedIndex, Features.V3);
 
         string Exec(WatchCondition condition) => _log.Run(writer =>
         {
@@ -337,7 +337,7 @@ public sealed class StagingTests
     private static byte[] StreamOf(KeyValueState state, int fragmentElements = 1024)
     {
         var stream = new ArrayBufferWriter<byte>();
-        var writer = new RecordWriter((record, _) => stream.Write(record), fragmentElements) { Rules = state.Rules };
+        var writer = new RecordWriter((record, _) => stream.Write(record), fragmentElements) { Features = state.Features };
         foreach (var (database, item) in ItemsOf(state)) writer.Write(database, item);
         return stream.WrittenSpan.ToArray();
     }

@@ -122,7 +122,7 @@ internal sealed class TestLog : IResultSink
         var output = new ArrayBufferWriter<byte>(RequestCodec.HeaderBytes + _writer.Written.Length);
         var count = _writer.Count;
         RequestCodec.Write(output, session, sequence, low, count, _writer.Take().Span);
-        Assert.True(RequestCodec.Validate(output.WrittenSpan, _reader, Rules.Current));
+        Assert.True(RequestCodec.Validate(output.WrittenSpan, _reader, Features.Current));
         return output.WrittenMemory;
     }
 

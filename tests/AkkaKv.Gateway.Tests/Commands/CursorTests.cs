@@ -96,7 +96,7 @@ public sealed class CursorTests : IDisposable
             .Select(static command => command.Name);
         Assert.Null(UserList.Read($"user ada on ~* {rules}", out var users));
 
-        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Rules.V5), Rules.V5, out var decoded));
+        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Features.V5), Features.V5, out var decoded));
 
         Assert.Equal(AllowedFor(users), AllowedFor(decoded));
     }

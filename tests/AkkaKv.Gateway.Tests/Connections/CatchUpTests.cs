@@ -57,7 +57,7 @@ public sealed class CatchUpTests
         CatchUpDuring(fixture, client, "INCR n");
         Assert.Equal("QUEUED", client.Read().ToString());
 
-        var oldLimit = Transaction.CommandsMaxAt(Rules.V2);
+        var oldLimit = Transaction.CommandsMaxAt(Features.V2);
         client.RequireAll([.. Enumerable.Repeat<string[]>(["INCR", "n"], oldLimit)]);
 
         Assert.EndsWith($", {oldLimit + 1}]", client.Do("EXEC"), StringComparison.Ordinal);

@@ -31,7 +31,7 @@ internal static class StagingMutants
     public static void ReparseUsersAtStart(SimulatedServer server)
     {
         if (server.Replica is not { IsExecutingLargeWork: false, State: { WorkDone: 0, Users: { } users } state }) return;
-        UserList.ReadUntrimmed(users.ToString(), Rules.Current, out var parsed);
+        UserList.ReadUntrimmed(users.ToString(), Features.Current, out var parsed);
         state.Parts.Users.Reset(parsed);
     }
 
@@ -39,7 +39,7 @@ internal static class StagingMutants
     public static void PublishEarly(SimulatedServer server)
     {
         if (server.Id.Ordinal == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
-            state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Rules);
+            state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Features);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_pending")]

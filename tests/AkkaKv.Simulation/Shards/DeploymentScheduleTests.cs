@@ -123,7 +123,7 @@ public sealed class DeploymentScheduleTests
     }
 
     private static bool LacksType(List<ItemType> patches, bool ofModules) =>
-        Enum.GetValues<ItemType>().Except(patches).Any(type => DataTypeTable.Find(type, Rules.Current) is ModuleType == ofModules);
+        Enum.GetValues<ItemType>().Except(patches).Any(type => DataTypeTable.Find(type, Features.Current) is ModuleType == ofModules);
 
     private static void AssertPatchesOfEveryType(List<ItemType> patches, bool ofModules) => Assert.True(
         patches.Count > 50 && !LacksType(patches, ofModules),

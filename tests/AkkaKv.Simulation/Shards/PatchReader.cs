@@ -12,9 +12,9 @@ internal static class PatchReader
         var (pending, headers) = (new RecordBuffer(), new List<ItemHeader>());
         if (area?.Offset != offset) return headers;
         foreach (var part in area.Pending.ToArray()) pending.Add(part);
-        while (!chunk.IsEmpty && pending.Take(ref chunk, Rules.Current, long.MaxValue, out var record) is null)
+        while (!chunk.IsEmpty && pending.Take(ref chunk, Features.Current, long.MaxValue, out var record) is null)
         {
-            if (record is [(byte)RecordKind.Patch, .. var body]) headers.Add(ItemHeader.Read(ref body, Rules.Current)!);
+            if (record is [(byte)RecordKind.Patch, .. var body]) headers.Add(ItemHeader.Read(ref body, Features.Current)!);
         }
 
         return headers;

@@ -181,7 +181,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     {
         var (seen, condition) = ((string?)null, WatchCondition.Violated);
         Router.Read(
-            key, (state, item) => (seen, condition) = (key.ValueOf(item), WatchCondition.Of(item, state.AppliedIndex, state.Rules)),
+            key, (state, item) => (seen, condition) = (key.ValueOf(item), WatchCondition.Of(item, state.AppliedIndex, state.Features)),
             connection =>
             {
                 var (watchedAt, delay) = (Keys.NextLogicalTime(), Timeline.Milliseconds(random.Next(random.Chance(0.2) ? 400 : 10)));

@@ -101,7 +101,7 @@ internal sealed class SimulatedShard
     public void Call(SimulatedServer? server, OwnedRequest request, Action<RespValue?> onReply)
     {
         var operation = OperationTable.Find(request.Arguments)!;
-        if (operation.Validate(request.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current) is { } error)
+        if (operation.Validate(request.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Features.Current) is { } error)
             throw new SafetyViolationException($"{this} is sent an invalid {operation.Name}: {error}");
         if (server?.Replica is not { } replica || replica.State.Level < operation.Level)
         {

@@ -44,7 +44,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
         }
 
         _counter = state.Peek("touches"u8) is { } item && RespNumber.TryParse(item.Value, out var counter) ? counter : 0;
-        _seen = WatchCondition.Of(state.Peek("flag"u8, Database), state.AppliedIndex, state.Rules);
+        _seen = WatchCondition.Of(state.Peek("flag"u8, Database), state.AppliedIndex, state.Features);
         _request = Compose();
         var generation = _server!.Generation;
         cluster.Timeline.After(Timeline.Milliseconds(random.NextDouble()), () =>

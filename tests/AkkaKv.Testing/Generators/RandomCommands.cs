@@ -52,7 +52,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
         {
             var command = Draw();
             if (Find(command) is { } operation && operation.Level <= level && operation.Validate(
-                ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current) is null)
+                ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax, Features.Current) is null)
             {
                 return command;
             }

@@ -25,7 +25,7 @@ internal static class TestCommands
         writer.Add(tokens);
         var rest = writer.Written;
         return new OperationReader().TryRead(ref rest, out var command)
-            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.At(level))
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Features.At(level))
             : throw new ArgumentException(tokens[0]);
     }
 

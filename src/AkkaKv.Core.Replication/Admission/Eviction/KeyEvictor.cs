@@ -101,7 +101,7 @@ internal sealed class KeyEvictor(long seed)
 
     /// <summary>Returns the memory that evicting a key frees, including its part of the search indexes.</summary>
     public static long BytesOf(KeyValueState state, Item item, int database) =>
-        item.Memory.At(state.Rules) + (database == 0 ? state.Derived.BytesOf(item) : 0);
+        item.Memory.At(state.Features) + (database == 0 ? state.Derived.BytesOf(item) : 0);
 
     private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database) =>
         state.TableOf(database)?.EvictableCount(policy) ?? 0;

@@ -27,7 +27,7 @@ internal static class LimitProposer
     public static MemoryLimits? Next(MemoryLimits wanted, KeyValueState state, List<(Item Item, int Database)> evicted)
     {
         var (logged, use) = (state.MemoryLimits, new MemoryUse(state, wanted));
-        if (!state.Rules.HasMemoryLimits || (logged is null && use.Max == 0 && wanted.Servers == ServerLimits.None)) return null;
+        if (!state.Features.HasMemoryLimits || (logged is null && use.Max == 0 && wanted.Servers == ServerLimits.None)) return null;
 
         var evictedBytes = 0L;
         foreach (var (item, database) in evicted) evictedBytes += KeyEvictor.BytesOf(state, item, database);

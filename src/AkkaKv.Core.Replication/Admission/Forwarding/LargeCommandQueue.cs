@@ -27,12 +27,12 @@ internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
     public void Add(ClientRequest request) => _waiting.Add(request);
 
     /// <summary>Returns the next request if it may start, with the prefix that carries its limits.</summary>
-    public bool TryBegin(LargeCommandLimits limits, Rules rules, Instant now, [NotNullWhen(true)] out ClientRequest? request)
+    public bool TryBegin(LargeCommandLimits limits, Features features, Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
         request = null;
         if (Count == 0 || _inFlight is not null || !throttle.MayStart(now)) return false;
         var (original, prefix) = (_waiting.Take(), new OperationWriter());
-        if (!rules.ChargesTemporaryMemory && BeginsWithQuery(original))
+        if (!features.ChargesTemporaryMemory && BeginsWithQuery(original))
             limits = limits with { MemoryBytes = limits.MemoryBytes / UnchargedFactor };
         LargeCommand.Write(prefix, limits);
         request = _inFlight = new ClientRequest((byte[])[.. prefix.Written, .. original.Commands.Span], original.Count + 1, original.Sink);

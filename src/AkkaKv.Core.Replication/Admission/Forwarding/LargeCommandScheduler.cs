@@ -79,7 +79,8 @@ internal sealed class LargeCommandScheduler
         request = null;
         if (Count == 0) return false;
         var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(_settings.CommandTimeMax), MemoryBytesMax);
-        return _uploads.TryBegin(limits, state.AppliedIndex, now, out request) || _commands.TryBegin(limits, state.Rules, now, out request);
+        return _uploads.TryBegin(limits, state.AppliedIndex, now, out request)
+            || _commands.TryBegin(limits, state.Features, now, out request);
     }
 
     /// <inheritdoc cref="UploadQueue.BeginDrop"/>

@@ -193,7 +193,7 @@ internal sealed class RequestAdmission(
         return false;
     }
 
-    private bool NeedsUpload(ClientRequest request) => State.Rules.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request);
+    private bool NeedsUpload(ClientRequest request) => State.Features.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request);
 
     private void Forward(ClientRequest request)
     {

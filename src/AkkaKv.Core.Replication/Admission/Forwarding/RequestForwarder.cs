@@ -131,7 +131,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// </summary>
     public void ReleaseUnusedMemory(KeyValueState state, Instant now)
     {
-        var hasLongResults = _pending.Count == 0 && state.Rules.HasLargeCommands && state.ResultBytesOf(_session) > Limits.EntryBytesTarget;
+        var hasLongResults = _pending.Count == 0 && state.Features.HasLargeCommands
+            && state.ResultBytesOf(_session) > Limits.EntryBytesTarget;
         if ((hasLongResults || state.Uploads.HasUploadOf(settings.Self)) && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
     }
 

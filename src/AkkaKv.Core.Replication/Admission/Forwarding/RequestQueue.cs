@@ -25,7 +25,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     public bool TryAdd(ReplicaId from, Message.Forward forward)
     {
         var requests = forward.Requests;
-        if (!RequestCodec.Validate(requests.Span, _reader, Rules.At(Level))) return false;
+        if (!RequestCodec.Validate(requests.Span, _reader, Features.At(Level))) return false;
 
         var rest = requests.Span;
         var start = 0;

@@ -8,15 +8,15 @@ internal static class DoubleText
 {
     private const double IntegerMax = 1L << 62;
 
-    public static void Score(this ref Execution x, double score) => Write(x.Reply, score, x.Rules);
+    public static void Score(this ref Execution x, double score) => Write(x.Reply, score, x.Features);
 
-    public static void Write(ReplyWriter reply, double value, Rules rules) =>
-        reply.Double(Format(value, rules, stackalloc byte[RespDouble.CharsMax]));
+    public static void Write(ReplyWriter reply, double value, Features features) =>
+        reply.Double(Format(value, features, stackalloc byte[RespDouble.CharsMax]));
 
     /// <summary>Below level 3, an integer above 2^52 has only as many digits as identify it, or an exponent.</summary>
-    public static ReadOnlySpan<byte> Format(double value, Rules rules, Span<byte> buffer)
+    public static ReadOnlySpan<byte> Format(double value, Features features, Span<byte> buffer)
     {
-        var isInteger = rules.HasCorrectedCommands && Math.Abs(value) <= IntegerMax && value == Math.Truncate(value);
+        var isInteger = features.HasCorrectedCommands && Math.Abs(value) <= IntegerMax && value == Math.Truncate(value);
         if (isInteger && Utf8Formatter.TryFormat((long)value, buffer, out var length)) return buffer[..length];
         return buffer[..RespDouble.Format(value, buffer)];
     }

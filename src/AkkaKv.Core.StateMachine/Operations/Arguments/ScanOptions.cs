@@ -27,30 +27,30 @@ internal struct ScanOptions
 
     /// <param name="cursorAt">The index of the cursor; the options follow it.</param>
     /// <param name="extraOption">The command's specific option: TYPE, NOVALUES, NOSCORES or none.</param>
-    /// <param name="rules">The rules whose limits apply.</param>
-    public static ScanOptions Read(RequestArguments arguments, int cursorAt, string extraOption, Rules rules)
+    /// <param name="features">The rules whose limits apply.</param>
+    public static ScanOptions Read(RequestArguments arguments, int cursorAt, string extraOption, Features features)
     {
         var options = new ScanOptions { _count = 10 };
         if (!RespNumber.TryParse(arguments[cursorAt], out var cursor) || cursor < 0) options.Error = "ERR invalid cursor";
         options.Cursor = cursor;
-        for (var i = cursorAt + 1; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, extraOption, rules);
+        for (var i = cursorAt + 1; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, extraOption, features);
         return options;
     }
 
     /// <summary>Returns the error for a pattern that is too long. From level 4 only the cost of matching limits it.</summary>
-    public static string? CheckPattern(ReadOnlySpan<byte> pattern, Rules rules) =>
-        rules.HasConfigurableLimits || pattern.Length <= Glob.ShortPatternBytesMax
+    public static string? CheckPattern(ReadOnlySpan<byte> pattern, Features features) =>
+        features.HasConfigurableLimits || pattern.Length <= Glob.ShortPatternBytesMax
             ? null
             : Errors.TooLong("pattern", Glob.ShortPatternBytesMax);
 
     /// <summary>Returns the number of elements to visit.</summary>
-    public readonly int CountIn(in Execution x) => (int)Math.Min(_count, x.Rules.HasLargeCommands ? int.MaxValue : LegacyCountMax);
+    public readonly int CountIn(in Execution x) => (int)Math.Min(_count, x.Features.HasLargeCommands ? int.MaxValue : LegacyCountMax);
 
     /// <summary>Returns true if the name matches the pattern, or if there is no pattern.</summary>
     public readonly bool Matches(ref Execution x, scoped ReadOnlySpan<byte> name) => Pattern == 0 || x.Matches(x[Pattern], name);
 
     /// <summary>Reads the option at <paramref name="i"/> and returns how many arguments it takes.</summary>
-    private int ReadOne(RequestArguments arguments, int i, string extraOption, Rules rules)
+    private int ReadOne(RequestArguments arguments, int i, string extraOption, Features features)
     {
         if ((extraOption == "NOVALUES" && arguments.Is(i, "NOVALUES"u8)) || (extraOption == "NOSCORES" && arguments.Is(i, "NOSCORES"u8)))
         {
@@ -69,7 +69,7 @@ internal struct ScanOptions
         else if (arguments.Is(i, "MATCH"u8))
         {
             Pattern = i + 1;
-            Error = CheckPattern(arguments[i + 1], rules);
+            Error = CheckPattern(arguments[i + 1], features);
         }
         else if (extraOption == "TYPE" && arguments.Is(i, "TYPE"u8))
         {

@@ -30,8 +30,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
 
     public long ExpiryTime => databases.IsExpiryHeld ? 0 : Timestamp;
 
-    /// <summary>The rules of the cluster's feature level (rule R22).</summary>
-    public Rules Rules { get; set; } = Rules.V1;
+    /// <summary>The features of the cluster's level (rule R22).</summary>
+    public Features Features { get; set; } = Features.V1;
 
     /// <summary>The users and their permissions; null until a command has changed them.</summary>
     public UserList? Users
@@ -89,7 +89,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <param name="replyBytes">The length of the request's earlier replies, which stands for the position below level 3.</param>
     public long RandomSeed(int replyBytes)
     {
-        var position = Rules.SeedsByCommandNumber ? databases.Outcomes.Next : replyBytes;
+        var position = Features.SeedsByCommandNumber ? databases.Outcomes.Next : replyBytes;
         var bits = unchecked(((ulong)Index.Value << 32) + (ulong)position + 0x9E3779B97F4A7C15);
         bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
         bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
@@ -97,7 +97,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     }
 
     /// <summary>Returns the TIME of a script, in Unix microseconds.</summary>
-    public long NextScriptTime() => parts.ScriptClock.Next(Timestamp, Rules);
+    public long NextScriptTime() => parts.ScriptClock.Next(Timestamp, Features);
 
     public KeyTable? TableOf(int database) => databases.Find(database)?.Table;
 
@@ -109,7 +109,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         IsStaged = true,
         Index = Index,
         Timestamp = Timestamp,
-        Rules = Rules,
+        Features = Features,
         Allowance = Allowance,
     };
 }

@@ -13,7 +13,7 @@ internal readonly struct AtomicScope
     {
         ReplyStart = x.Reply.Length;
         _outerWorkEnd = x.Budget.WorkEnd;
-        if (x.IsInLog) _savepoint = x.Log.Databases.BeginScope(x.Rules);
+        if (x.IsInLog) _savepoint = x.Log.Databases.BeginScope(x.Features);
         if (x.IsInLog) x.Budget.BeginCommand(x.Operation!);
         x.Budget.WorkEnd = Math.Min(_outerWorkEnd, x.Budget.Work + x.Budget.AtomicWorkMax);
     }

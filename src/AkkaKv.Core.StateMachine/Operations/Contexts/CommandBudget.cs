@@ -97,19 +97,19 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <summary>The limit of a read outside the log, or of an ordinary command.</summary>
     private readonly long OwnMemoryMax => _readLimits?.MemoryBytes ?? _readMemoryBytesMax;
 
-    private readonly bool HasLargeCommands => log is null || log.Rules.HasLargeCommands;
+    private readonly bool HasLargeCommands => log is null || log.Features.HasLargeCommands;
 
     private readonly LargeCommandLimits? LargeLimits => Large?.Limits ?? _readLimits;
 
     /// <summary>Returns the memory that the heap has left for a command beside its changes so far.</summary>
-    public static long HeapLeftIn(ApplyContext log) => log.Rules.ChargesTemporaryMemory
+    public static long HeapLeftIn(ApplyContext log) => log.Features.ChargesTemporaryMemory
         ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) - log.Databases.UndoLog.AllocatedBytes
         : UnlimitedBytes;
 
     /// <summary>Begins a command in the log.</summary>
     public void BeginCommand(Operation operation)
     {
-        _stopsForHeap = log!.Rules.ChargesTemporaryMemory && (log.Databases.UndoLog.IsRecording || operation.Is(CommandFlags.ReadOnly));
+        _stopsForHeap = log!.Features.ChargesTemporaryMemory && (log.Databases.UndoLog.IsRecording || operation.Is(CommandFlags.ReadOnly));
         reply.LengthMax = long.MaxValue;
         LimitReply();
     }

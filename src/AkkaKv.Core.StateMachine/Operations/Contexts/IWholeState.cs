@@ -9,8 +9,8 @@ namespace AkkaKv.Core.Operations;
 /// </summary>
 internal interface IWholeState
 {
-    /// <summary>The rules of the cluster's feature level.</summary>
-    Rules Rules { get; }
+    /// <summary>The features of the cluster's level.</summary>
+    Features Features { get; }
 
     ClusterSettings Settings { get; }
 

@@ -58,11 +58,11 @@ internal struct CopiedItems
     }
 
     /// <summary>Called when the command no longer keeps any of the copies.</summary>
-    public readonly void Release(ref Execution x) => x.Budget.Release(x.Rules.EstimatesRecords ? _bytes : 0);
+    public readonly void Release(ref Execution x) => x.Budget.Release(x.Features.EstimatesRecords ? _bytes : 0);
 
     private bool TryCharge(ref Execution x, long bytes)
     {
         _bytes += bytes;
-        return !x.Rules.EstimatesRecords || x.Budget.TryAdmitMore(_bytes, bytes);
+        return !x.Features.EstimatesRecords || x.Budget.TryAdmitMore(_bytes, bytes);
     }
 }

@@ -23,7 +23,7 @@ internal readonly ref struct OperationFrame(Operation operation, RequestArgument
     public int Database { get; } = database;
 
     /// <summary>Returns false if a server of this feature level could not decode so many arguments.</summary>
-    public bool IsDecodableAt(Rules rules) => rules.HasConfigurableLimits || Arguments.Count - 1 <= Limits.OrdinaryArgumentsMax;
+    public bool IsDecodableAt(Features features) => features.HasConfigurableLimits || Arguments.Count - 1 <= Limits.OrdinaryArgumentsMax;
 }
 
 /// <summary>

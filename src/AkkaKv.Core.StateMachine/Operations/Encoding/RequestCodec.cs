@@ -81,8 +81,8 @@ internal static class RequestCodec
     /// </summary>
     /// <param name="payload">The encoded requests.</param>
     /// <param name="reader">A reader for the commands that this server supports.</param>
-    /// <param name="rules">The rules of the highest feature level that all servers support (rule R22).</param>
-    public static bool Validate(ReadOnlySpan<byte> payload, OperationReader reader, Rules rules)
+    /// <param name="features">The features of the highest level that all servers support (rule R22).</param>
+    public static bool Validate(ReadOnlySpan<byte> payload, OperationReader reader, Features features)
     {
         if (payload.IsEmpty) return false;
         while (!payload.IsEmpty)
@@ -92,7 +92,7 @@ internal static class RequestCodec
             for (var i = 0; i < request.Count; i++)
             {
                 if (!reader.TryRead(ref commands, out var command)) return false;
-                if (!IsLoggable(command, isInternal: request.SessionId == 0, rules)) return false;
+                if (!IsLoggable(command, isInternal: request.SessionId == 0, features)) return false;
             }
 
             if (!commands.IsEmpty) return false;
@@ -102,23 +102,23 @@ internal static class RequestCodec
     }
 
     /// <summary>Returns true if a command can be applied. Reads of the whole store are refused: one server answers them.</summary>
-    internal static bool IsLoggable(in OperationFrame command, bool isInternal, Rules rules)
+    internal static bool IsLoggable(in OperationFrame command, bool isInternal, Features features)
     {
         var operation = command.Operation;
         return operation.IsInternal == isInternal
-            && operation.Level <= rules.Level
-            && command.IsDecodableAt(rules)
-            && command.ValueBytesMax <= rules.ValueBytesMax
+            && operation.Level <= features.Level
+            && command.IsDecodableAt(features)
+            && command.ValueBytesMax <= features.ValueBytesMax
             && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
-            && (IsValidAt(rules, command) || (rules.HasCorrectedCommands && IsValidAt(Rules.V2, command)))
-            && operation.LevelOf(command.Arguments) <= rules.Level;
+            && (IsValidAt(features, command) || (features.HasCorrectedCommands && IsValidAt(Features.V2, command)))
+            && operation.LevelOf(command.Arguments) <= features.Level;
     }
 
     /// <summary>
     /// The origin may have validated a command before it saw the level rise. Such a command is logged, and <see cref="Operation.Apply"/>
     /// replies with the error of the new level.
     /// </summary>
-    private static bool IsValidAt(Rules rules, in OperationFrame command) =>
-        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules) is null;
+    private static bool IsValidAt(Features features, in OperationFrame command) =>
+        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, features.ValueBytesMax, features) is null;
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Legacy;
 internal interface ILegacySpelling
 {
     /// <summary>Returns the error for a spelling that a level lacks. If it returns null, the command's own check decides.</summary>
-    string? Check(Operation operation, Rules rules, RequestArguments arguments);
+    string? Check(Operation operation, Features features, RequestArguments arguments);
 
     /// <summary>Returns the arguments that decide a request's permissions.</summary>
     RequestArguments ToAuthorize(Operation operation, RequestArguments arguments);

@@ -31,20 +31,20 @@ internal static class DumpFormat
     /// Validates a payload sent by a client, and returns the error reply or null. From level 3, a collection is validated only as far as
     /// <see cref="DumpLimits.Check"/> allows; <see cref="Restore"/> reports errors in the rest.
     /// </summary>
-    public static string? Check(ReadOnlySpan<byte> dump, Rules rules)
+    public static string? Check(ReadOnlySpan<byte> dump, Features features)
     {
         if (dump.Length < 1 + FooterBytes || !HasValidChecksum(dump))
             return "ERR DUMP payload version or checksum are wrong";
-        if (TypeOf(dump, rules) is CollectionType type)
+        if (TypeOf(dump, features) is CollectionType type)
         {
-            var valueBytesMax = rules.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
-            if (rules.ChargesTemporaryMemory && dump.Length > DumpLimits.CheckedBytesMax) return null;
-            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Check(rules, valueBytesMax));
-            return error == LegacyErrors.TooMuchWork && rules.HasLargeCommands ? null : error;
+            var valueBytesMax = features.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
+            if (features.ChargesTemporaryMemory && dump.Length > DumpLimits.CheckedBytesMax) return null;
+            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Check(features, valueBytesMax));
+            return error == LegacyErrors.TooMuchWork && features.HasLargeCommands ? null : error;
         }
 
         var content = ContentOf(dump);
-        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text, rules) && content.IsEmpty
+        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text, features) && content.IsEmpty
             && text.IsValid()
             ? null
             : DumpedElements.BadFormat;
@@ -53,11 +53,11 @@ internal static class DumpFormat
     /// <summary>Stores the value of a validated payload. Returns the error reply, or null after success or a refusal.</summary>
     public static string? Restore(ref Execution x, scoped in WriteTarget target, scoped ReadOnlySpan<byte> dump, long expireAt)
     {
-        if (TypeOf(dump, x.Rules) is not CollectionType type)
+        if (TypeOf(dump, x.Features) is not CollectionType type)
         {
             var content = ContentOf(dump);
-            if (!DumpedString.TryRead(ref content, out var text, x.Rules) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
-            if (x.Rules.LoadsAnyItem && text.IsCompressed && !x.Budget.TryAdmit(elements: 0, text.Length)) return null;
+            if (!DumpedString.TryRead(ref content, out var text, x.Features) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
+            if (x.Features.LoadsAnyItem && text.IsCompressed && !x.Budget.TryAdmit(elements: 0, text.Length)) return null;
             if (!x.Budget.TryFit((text.IsCompressed ? 2L : 1) * text.Length)) return null;
             Invariant.Holds(text.TryOpen(out var value));
             x.Write(target, value, expireAt);
@@ -68,7 +68,7 @@ internal static class DumpFormat
         var limits = DumpLimits.Restore(x);
         var decoded = type.Decode((DumpType)dump[0], ContentOf(dump), limits, x.ExpiryTime);
         x.Budget.ChargeElements(decoded.Work);
-        if (decoded.Error == LegacyErrors.TooMuchWork && x.Rules.HasLargeCommands)
+        if (decoded.Error == LegacyErrors.TooMuchWork && x.Features.HasLargeCommands)
         {
             if (limits.WorkMax < x.Budget.Scaled(Limits.RestoredElementsMax)) x.Budget.RefuseForMemory();
             else x.Budget.RefuseAsTooLarge();
@@ -90,6 +90,6 @@ internal static class DumpFormat
     public static ushort VersionOf(ReadOnlySpan<byte> dump) => BinaryPrimitives.ReadUInt16LittleEndian(dump[^FooterBytes..]);
 
     /// <summary>Returns the type of a payload; null if it is unknown at a feature level.</summary>
-    public static DataType? TypeOf(ReadOnlySpan<byte> dump, Rules rules) =>
-        DataTypeTable.Find((DumpType)dump[0], VersionOf(dump), ContentOf(dump), rules);
+    public static DataType? TypeOf(ReadOnlySpan<byte> dump, Features features) =>
+        DataTypeTable.Find((DumpType)dump[0], VersionOf(dump), ContentOf(dump), features);
 }

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// <param name="WorkMax">Total work, in list elements.</param>
 /// <param name="UnpackedBytesMax">Total bytes after decompression.</param>
 /// <param name="ValueBytesMax">The longest element, field, value or stream entry.</param>
-internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
+internal readonly record struct DumpLimits(Features Features, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
 {
     /// <summary>Each decoded byte is in a buffer that doubles, and then in up to two trees.</summary>
     public const int Overhead = 4;
@@ -16,12 +16,12 @@ internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long Unpac
     private const int BytesPerWork = 16;
 
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
-    public static DumpLimits Import => new(Rules.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
+    public static DumpLimits Import => new(Features.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
 
     /// <summary>The limits for validating a payload before it is logged. Below level 7 they are those of an ordinary RESTORE.</summary>
-    public static DumpLimits Check(Rules rules, int valueBytesMax) => rules.ChargesTemporaryMemory
-        ? new(rules, CheckedBytesMax / Overhead, CheckedBytesMax, valueBytesMax)
-        : new(rules, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
+    public static DumpLimits Check(Features features, int valueBytesMax) => features.ChargesTemporaryMemory
+        ? new(features, CheckedBytesMax / Overhead, CheckedBytesMax, valueBytesMax)
+        : new(features, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
 
     /// <summary>The limits of the RESTORE that is being applied.</summary>
     public static DumpLimits Restore(in Execution x)
@@ -29,6 +29,6 @@ internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long Unpac
         var (memoryBytes, heapBytes) = (x.Budget.IsLarge ? x.Budget.MemoryLeft : long.MaxValue, Math.Max(0, x.Budget.HeapLeft));
         var work = Math.Min(x.Budget.Scaled(Limits.RestoredElementsMax), Math.Min(memoryBytes, heapBytes) / BytesPerWork);
         var unpackedBytes = Math.Min(x.Budget.IsLarge ? memoryBytes / 2 : Limits.OrdinaryMemoryBytesMax, heapBytes / Overhead);
-        return new(x.Rules, work, unpackedBytes, x.ValueBytesMax);
+        return new(x.Features, work, unpackedBytes, x.ValueBytesMax);
     }
 }

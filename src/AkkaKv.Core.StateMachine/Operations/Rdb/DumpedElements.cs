@@ -115,7 +115,7 @@ internal ref struct DumpedElements
             if (container == 1) packing = Packing.None;
         }
 
-        return TryReadString(out var bytes) && PackedElements.TryOpen(packing, bytes, _limits.Rules, out _packed);
+        return TryReadString(out var bytes) && PackedElements.TryOpen(packing, bytes, _limits.Features, out _packed);
     }
 
     private bool TryReadElement()
@@ -140,7 +140,7 @@ internal ref struct DumpedElements
     private bool TryReadString(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Rules)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Features)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = LegacyErrors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);

@@ -50,8 +50,8 @@ internal readonly ref struct DumpedString
     }
 
     /// <summary>Consumes a string from the start of <paramref name="source"/>. Compressed data is not validated yet.</summary>
-    /// <param name="rules">Decide whether a compressed string may have more than 64 MiB.</param>
-    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text, Rules rules)
+    /// <param name="features">Decide whether a compressed string may have more than 64 MiB.</param>
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text, Features features)
     {
         text = default;
         if (source.IsEmpty) return false;
@@ -74,7 +74,7 @@ internal readonly ref struct DumpedString
         }
 
         // Only a compressed string needs a limit, because its length is not backed by bytes of the payload.
-        var unpackedMax = rules.LoadsAnyItem ? (ulong)LengthMax : Limits.ValueBytesMax;
+        var unpackedMax = features.LoadsAnyItem ? (ulong)LengthMax : Limits.ValueBytesMax;
         if (bytes > (ulong)source.Length || length > Math.Max(bytes, unpackedMax)) return false;
         text = new DumpedString(code, source[..(int)bytes], (int)length);
         source = source[(int)bytes..];

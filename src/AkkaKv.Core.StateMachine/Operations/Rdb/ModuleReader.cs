@@ -37,7 +37,7 @@ internal ref struct ModuleReader(ReadOnlySpan<byte> fields, DumpLimits limits)
 
     public ReadOnlySpan<byte> ReadString()
     {
-        if (ReadLength() == (ulong)ModuleField.String && DumpedString.TryRead(ref _rest, out var text, limits.Rules))
+        if (ReadLength() == (ulong)ModuleField.String && DumpedString.TryRead(ref _rest, out var text, limits.Features))
         {
             _unpackedBytes += text.IsCompressed ? text.Length : 0;
             if (_unpackedBytes > limits.UnpackedBytesMax) Fail(LegacyErrors.TooMuchWork);

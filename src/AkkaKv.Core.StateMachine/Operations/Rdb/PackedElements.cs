@@ -50,7 +50,7 @@ internal ref struct PackedElements
     private bool ReadsNewEncodings { get; init; }
 
     /// <summary>Reads the header. Returns false if it is invalid.</summary>
-    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, Rules rules, out PackedElements packed)
+    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, Features features, out PackedElements packed)
     {
         packed = default;
         var headerBytes = packing switch { Packing.ListPack => 6, Packing.ZipList => 10, Packing.IntSet => 8, _ => 0 };
@@ -64,7 +64,7 @@ internal ref struct PackedElements
 
         packed = new PackedElements(packing, packing == Packing.None ? bytes : bytes[headerBytes..^1])
         {
-            ReadsNewEncodings = rules.ReadsNewDumpEncodings,
+            ReadsNewEncodings = features.ReadsNewDumpEncodings,
         };
         return packing == Packing.None || (BinaryPrimitives.ReadUInt32LittleEndian(bytes) == bytes.Length && bytes[^1] == 0xFF);
     }

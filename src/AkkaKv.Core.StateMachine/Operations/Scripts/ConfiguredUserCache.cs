@@ -10,11 +10,11 @@ internal sealed class ConfiguredUserCache
     private int _bytes;
 
     /// <summary>Returns a list that contains the encoded user, or null if the argument is empty or invalid.</summary>
-    public UserList? Parse(ReadOnlySpan<byte> permissions, Rules rules)
+    public UserList? Parse(ReadOnlySpan<byte> permissions, Features features)
     {
         if (permissions.IsEmpty) return null;
         var text = Encoding.Latin1.GetString(permissions);
-        if (_parsed.TryGetValue((text, rules.Level), out var cached)) return cached;
+        if (_parsed.TryGetValue((text, features.Level), out var cached)) return cached;
         if (_bytes > UserList.TextBytesMax)
         {
             _parsed.Clear();
@@ -22,6 +22,6 @@ internal sealed class ConfiguredUserCache
         }
 
         _bytes += text.Length;
-        return _parsed[(text, rules.Level)] = UserArgument.Decode(permissions, rules, out var users) is null ? users : null;
+        return _parsed[(text, features.Level)] = UserArgument.Decode(permissions, features, out var users) is null ? users : null;
     }
 }

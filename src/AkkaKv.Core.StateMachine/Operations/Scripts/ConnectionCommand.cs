@@ -43,12 +43,12 @@ internal sealed class ConnectionCommand : CommandSpec
     private delegate void Handler(RequestArguments arguments, ScriptContext context, ReplyWriter reply);
 
     /// <summary>Returns the command that a request names, or null.</summary>
-    public static ConnectionCommand? Find(RequestArguments arguments, Rules rules)
+    public static ConnectionCommand? Find(RequestArguments arguments, Features features)
     {
         foreach (var command in All)
             if (Ascii.EqualsIgnoreCase(arguments[0], command.Name)) return command;
-        if (rules.Level >= FeatureLevel.V6 && arguments.Is(0, "FT.CURSOR"u8)) return Cursor;
-        return rules.HasRosters && arguments.Is(0, "MEMBER"u8) ? Member : null;
+        if (features.Level >= FeatureLevel.V6 && arguments.Is(0, "FT.CURSOR"u8)) return Cursor;
+        return features.HasRosters && arguments.Is(0, "MEMBER"u8) ? Member : null;
     }
 
     /// <summary>Returns the error for an invalid request with a valid arity; otherwise null.</summary>

@@ -16,8 +16,8 @@ internal sealed class EvalShaRo() : EvalHash(
 internal abstract class EvalSource(int code, string name, string summary, CommandFlags flags) : ScriptOperation(
     code, name + " script numkeys [key ...] [arg ...]", summary, flags)
 {
-    private protected sealed override string? CheckScript(ReadOnlySpan<byte> script, Rules rules) =>
-        CheckSourceLength(script.Length, rules);
+    private protected sealed override string? CheckScript(ReadOnlySpan<byte> script, Features features) =>
+        CheckSourceLength(script.Length, features);
 
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
@@ -74,8 +74,10 @@ internal abstract class ScriptOperation : Operation
         FirstKey + (RespNumber.TryParse(arguments[2], out var keys) ? (int)keys : 0);
 
     /// <summary>Returns the error for a source that is too long under any settings; otherwise null.</summary>
-    public static string? CheckSourceLength(long bytes, Rules rules) =>
-        bytes <= rules.ScriptBytesMax ? null : rules.HasConfigurableLimits ? LargeCommandBudget.MemoryError : LegacyErrors.ScriptTooLong;
+    public static string? CheckSourceLength(long bytes, Features features) =>
+        bytes <= features.ScriptBytesMax ? null
+        : features.HasConfigurableLimits ? LargeCommandBudget.MemoryError
+        : LegacyErrors.ScriptTooLong;
 
     /// <summary>
     /// Always false. A read-only script is tried outside the log first (<see cref="IsTriedOutside"/>), and goes through the log if it
@@ -105,14 +107,14 @@ internal abstract class ScriptOperation : Operation
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
 
-    internal sealed override string? CheckAt(Rules rules, RequestArguments arguments) =>
+    internal sealed override string? CheckAt(Features features, RequestArguments arguments) =>
         CheckKeyCount(arguments)
-        ?? (!rules.HasLargeCommands && LengthOf(arguments) > Limits.TransactionWorkBytesMax
+        ?? (!features.HasLargeCommands && LengthOf(arguments) > Limits.TransactionWorkBytesMax
             ? LegacyErrors.TooMuchWork
-            : CheckScript(arguments[1], rules));
+            : CheckScript(arguments[1], features));
 
     /// <summary>Validates the argument that contains or names the script.</summary>
-    private protected virtual string? CheckScript(ReadOnlySpan<byte> script, Rules rules) => null;
+    private protected virtual string? CheckScript(ReadOnlySpan<byte> script, Features features) => null;
 
     private string? CheckKeyCount(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var keys) ? InvalidKeyCount

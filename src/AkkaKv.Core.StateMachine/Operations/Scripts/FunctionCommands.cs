@@ -11,11 +11,11 @@ internal sealed class FunctionLoad() : Operation(
     360, "scripting", "FUNCTION|LOAD [REPLACE] function-code", "Adds a library of functions, and returns its name.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         if (arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(2, "REPLACE"u8)))
             return $"ERR Unknown option given: {Errors.Quote(arguments[2])}";
-        return ScriptOperation.CheckSourceLength(arguments[arguments.Count - 1].Length, rules);
+        return ScriptOperation.CheckSourceLength(arguments[arguments.Count - 1].Length, features);
     }
 
     internal override void Run(ref Execution x)
@@ -59,11 +59,11 @@ internal sealed class FunctionList() : Operation(
     363, "scripting", "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]", "Lists libraries and their functions.",
     CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.Slow, KeySpec.WholeStore)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) => Options.Read(arguments, rules).Error;
+    internal override string? CheckAt(Features features, RequestArguments arguments) => Options.Read(arguments, features).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = Options.Read(x.Arguments, x.Rules);
+        var options = Options.Read(x.Arguments, x.Features);
         var libraries = x.GetTable(SystemTables.Libraries).Elements;
         var count = 0;
         for (var cursor = libraries.First; cursor.IsFound; cursor.MoveNext())
@@ -110,7 +110,7 @@ internal sealed class FunctionList() : Operation(
         public bool HasCode;
         public string? Error;
 
-        public static Options Read(RequestArguments arguments, Rules rules)
+        public static Options Read(RequestArguments arguments, Features features)
         {
             var options = default(Options);
             for (var i = 2; i < arguments.Count && options.Error is null; i++)
@@ -119,7 +119,7 @@ internal sealed class FunctionList() : Operation(
                 else if (!arguments.Is(i, "LIBRARYNAME"u8) || options.Pattern > 0)
                     options.Error = $"ERR Unknown argument {Errors.Quote(arguments[i])}";
                 else if (++i == arguments.Count) options.Error = "ERR library name argument was not given";
-                else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i], rules);
+                else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i], features);
             }
 
             return options;
@@ -173,7 +173,7 @@ internal sealed class FunctionRestore() : Operation(
     366, "scripting", "FUNCTION|RESTORE serialized-value [FLUSH|APPEND|REPLACE]", "Adds the libraries that FUNCTION DUMP returned.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         if (arguments.Count > 4) return Errors.WrongNumberOfArguments(Name);
         if (arguments.Count == 4 && !arguments.Is(3, "FLUSH"u8) && !arguments.Is(3, "APPEND"u8) && !arguments.Is(3, "REPLACE"u8))
@@ -182,7 +182,7 @@ internal sealed class FunctionRestore() : Operation(
         for (var rest = DumpFormat.ContentOf(arguments[2], hasType: false); !rest.IsEmpty;)
         {
             if (!TryTake(ref rest, out var text) || !text.IsValid()) return "ERR given type is not a function";
-            if (ScriptOperation.CheckSourceLength(text.Length, rules) is { } error) return error;
+            if (ScriptOperation.CheckSourceLength(text.Length, features) is { } error) return error;
         }
 
         return null;
@@ -212,6 +212,6 @@ internal sealed class FunctionRestore() : Operation(
         text = default;
         if (rest[0] != (byte)DumpType.Library) return false;
         rest = rest[1..];
-        return DumpedString.TryRead(ref rest, out text, Rules.V1); // No level allows a longer library.
+        return DumpedString.TryRead(ref rest, out text, Features.V1); // No level allows a longer library.
     }
 }

@@ -94,7 +94,7 @@ internal sealed class ScriptCache
         if (script.ChargedEntry != x.Index)
         {
             x.Budget.ChargeBytes((long)source.Length * WorkPerSourceByte);
-            if (x.IsInLog && x.Rules.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve((long)CompiledBytes * source.Length);
+            if (x.IsInLog && x.Features.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve((long)CompiledBytes * source.Length);
         }
 
         script.ChargedEntry = x.Index;

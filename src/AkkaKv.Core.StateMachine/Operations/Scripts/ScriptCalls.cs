@@ -104,7 +104,7 @@ internal sealed class ScriptCalls
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
             Context.HeldBytes = HeldBytes + length;
             var x = new Execution(Context, operation, arguments, _reply);
-            operation.RunAt(Context.Rules, ref x);
+            operation.RunAt(Context.Features, ref x);
             work = x.Budget.Work;
             if (x.Budget.IsRefused || _reply.IsTooLong) Abort(ref call);
         }
@@ -113,7 +113,7 @@ internal sealed class ScriptCalls
         {
             // Messages are buffered until the entry has been applied. From level 7 the notifier bounds keyspace events by itself.
             if (command?.Is(CommandFlags.PubSub) == true) log.Databases.UndoLog.Reserve(EventBytes + length);
-            else if (command?.Is(CommandFlags.Write) == true && !log.Rules.ChargesTemporaryMemory)
+            else if (command?.Is(CommandFlags.Write) == true && !log.Features.ChargesTemporaryMemory)
                 log.Databases.UndoLog.Reserve(EventBytes + arguments[Math.Min(1, call.Count - 1)].Length);
             if (log.LargeBudget is { } large && (large.IsOutOfMemory = large.WouldExceedMemory(_reply.Length))) Abort(ref call);
         }
@@ -146,12 +146,12 @@ internal sealed class ScriptCalls
 
     /// <summary>Finds a command. One above the cluster's feature level is unknown on every server (rule R22).</summary>
     private CommandSpec? Find(RequestArguments arguments) =>
-        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.ClusterRules.Level
+        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.ClusterFeatures.Level
             ? operation
-            : ConnectionCommand.Find(arguments, Context.ClusterRules);
+            : ConnectionCommand.Find(arguments, Context.ClusterFeatures);
 
     private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
-        caller.Authorize(command, command.ToAuthorize(Context.Rules, arguments))?.ToError(caller.Name);
+        caller.Authorize(command, command.ToAuthorize(Context.Features, arguments))?.ToError(caller.Name);
 
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {
@@ -169,7 +169,7 @@ internal sealed class ScriptCalls
         if (shortage?.Refuses(operation) == true) return shortage.ScriptError;
         if (Context.Apply is { IsFull: true } && Shortage.Memory.Refuses(operation)) return Shortage.Memory.ScriptError;
         var valueBytesMax = shortage is null ? Context.ValueBytesMax : Limits.ValueBytesMax;
-        return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Rules);
+        return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
     }
 
     /// <summary>Returns true if a command accesses only keys that the script declares.</summary>
@@ -226,7 +226,7 @@ internal sealed class ScriptCalls
             var size = isText ? text!.Length : RespDouble.CharsMax;
             if (isText) text!.Span.CopyTo(_data.AsSpan(length));
             else if (value.TryGetNumber(out var number) && !double.IsNaN(number))
-                size = DoubleText.Format(number, Context.Rules, _data.AsSpan(length)).Length;
+                size = DoubleText.Format(number, Context.Features, _data.AsSpan(length)).Length;
             else size = Write("nan"u8, length);
             _ranges[i] = new ArgumentRange(length, size);
             length += size;

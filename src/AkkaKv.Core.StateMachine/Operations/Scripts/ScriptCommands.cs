@@ -11,8 +11,8 @@ internal sealed class ScriptLoad() : Operation(
     356, "scripting", "SCRIPT|LOAD script", "Stores a script on all servers and returns its SHA-1.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        ScriptOperation.CheckSourceLength(arguments[2].Length, rules);
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        ScriptOperation.CheckSourceLength(arguments[2].Length, features);
 
     internal override void Run(ref Execution x)
     {
@@ -72,7 +72,7 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.GetTable(SystemTables.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
+        x.GetTable(SystemTables.LongLimit).IsEmpty ? x.State!.Features.ScriptPrices : LuaPrices.Flat;
 
     public static void Set(ref Execution x, bool isLong) =>
         x.SetTable(SystemTables.LongLimit, isLong ? default(HashValue).Put([], []) : default);
@@ -84,7 +84,7 @@ internal sealed class ScriptLimit() : Operation(
     {
         if (x.Count == 3 && !x.TryBeginDefinitionChange()) return;
         if (x.Count == 3) Set(ref x, x.Arguments.Is(2, "LONG"u8));
-        if (x.Count == 3 && x.Log.IsStaged && x.Rules.MergesCodeAtCommit)
+        if (x.Count == 3 && x.Log.IsStaged && x.Features.MergesCodeAtCommit)
             x.SetTable(SystemTables.LimitIsStaged, default(HashValue).Put([], []));
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }

@@ -17,11 +17,11 @@ internal sealed class ScriptContext
     /// <summary>The script's TIME in Unix microseconds, which stands still while it runs; null until it has been read.</summary>
     public long? Time { get; set; }
 
-    /// <summary>The rules of the cluster's level, which limit a script also outside the log.</summary>
-    public Rules ClusterRules { get; private set; } = Rules.Current;
+    /// <summary>The features of the cluster's level, which limit a script also outside the log.</summary>
+    public Features ClusterFeatures { get; private set; } = Features.Current;
 
-    /// <inheritdoc cref="Execution.Rules"/>
-    public Rules Rules => Apply?.Rules ?? Rules.Current;
+    /// <inheritdoc cref="Execution.Features"/>
+    public Features Features => Apply?.Features ?? Features.Current;
 
     /// <summary>Each command draws its seed from this generator.</summary>
     public DeterministicRandom Random;
@@ -59,7 +59,7 @@ internal sealed class ScriptContext
         Apply = x.IsInLog ? x.Log : null;
         Read = x.Read.ForScriptCalls();
         (Now, Time) = (x.Now, null);
-        ClusterRules = x.State!.Rules;
+        ClusterFeatures = x.State!.Features;
         Random = new DeterministicRandom(x.RandomSeed);
         Database = x.Database;
         ValueBytesMax = x.ValueBytesMax;

@@ -93,7 +93,7 @@ internal sealed class ScriptEngine
     /// <summary>
     /// Returns the memory that the heap has for the values of a script. They share it with the script's arguments and with its upload.
     /// </summary>
-    public static long HeapForValues(in Execution x) => x.IsInLog && x.Rules.ChargesTemporaryMemory
+    public static long HeapForValues(in Execution x) => x.IsInLog && x.Features.ChargesTemporaryMemory
         ? x.Log.Allowance.CommandBytes - (x.Budget.Large?.InputBytes ?? 0) - x.InputBytes - ((long)ArgumentBytes * x.Count)
         : long.MaxValue;
 

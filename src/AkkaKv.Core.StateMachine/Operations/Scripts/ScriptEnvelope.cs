@@ -25,19 +25,19 @@ internal abstract class ScriptEnvelope : Operation
         return command;
     }
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         var script = arguments[1];
         return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty
-            && command.Operation.NeedsCaller && command.Operation.Level <= rules.Level && command.IsDecodableAt(rules)
-            && command.ValueBytesMax <= rules.ValueBytesMax
-            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules)
+            && command.Operation.NeedsCaller && command.Operation.Level <= features.Level && command.IsDecodableAt(features)
+            && command.ValueBytesMax <= features.ValueBytesMax
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, features.ValueBytesMax, features)
             : Malformed;
     }
 
     /// <summary>A transaction may contain a malformed envelope. It wraps nothing, and fails when it is executed.</summary>
     private protected sealed override ReadOnlySpan<byte> EncodedInnerCommands(RequestArguments arguments) =>
-        CheckAt(Rules.Current, arguments) is null ? arguments[1] : default;
+        CheckAt(Features.Current, arguments) is null ? arguments[1] : default;
 
     /// <param name="x">The execution of the envelope.</param>
     /// <param name="caller">The user whose permissions limit the script; null for no limit.</param>

@@ -35,11 +35,11 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
     public static byte[] PermissionsOf(User user)
     {
         Invariant.Holds(user.Change(["resetpass"], out var withoutPasswords) is null);
-        return UserArgument.Encode(UserList.Open.With(withoutPasswords), Rules.V5);
+        return UserArgument.Encode(UserList.Open.With(withoutPasswords), Features.V5);
     }
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        base.CheckAt(rules, arguments) ?? (SubscriberCounts.IsValid(arguments[4], ScriptIn(arguments).Arguments) ? null : Malformed);
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        base.CheckAt(features, arguments) ?? (SubscriberCounts.IsValid(arguments[4], ScriptIn(arguments).Arguments) ? null : Malformed);
 
     internal override void Run(ref Execution x)
     {
@@ -54,5 +54,5 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
 
     /// <summary>An ACL change that precedes the script in the log overrides the configuration. An unknown user may do nothing.</summary>
     private static User CallerOf(in Execution x, string name) =>
-        (x.Log.Users ?? x.Log.Databases.Scripts.ConfiguredUsers.Parse(x[3], x.State!.Rules))?.Find(name) ?? new User(name);
+        (x.Log.Users ?? x.Log.Databases.Scripts.ConfiguredUsers.Parse(x[3], x.State!.Features))?.Find(name) ?? new User(name);
 }

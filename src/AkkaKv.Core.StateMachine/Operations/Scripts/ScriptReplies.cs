@@ -119,7 +119,7 @@ internal static class ScriptReplies
         }
         else if (table[DoubleField].TryGetNumber(out var number))
         {
-            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Context.Rules);
+            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Context.Features);
         }
         else if (table[BigNumberField].TryGetString(out var large))
         {

@@ -22,7 +22,7 @@ internal sealed class ScriptSlots(ScriptContext context)
     public string? Begin(int? flags)
     {
         _isConfined = false;
-        if (flags is null || Shard is null || !context.ClusterRules.EnforcesScriptClusterFlags) return null;
+        if (flags is null || Shard is null || !context.ClusterFeatures.EnforcesScriptClusterFlags) return null;
         if ((flags & FunctionFlags.NoClusterBit) != 0) return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
         _isConfined = (flags & FunctionFlags.AllowCrossSlotKeysBit) == 0;
         _allowed.Clear();
@@ -40,7 +40,7 @@ internal sealed class ScriptSlots(ScriptContext context)
                 : operation.CheckInClusterMode(arguments) ?? Confine(operation.Keys, arguments);
         }
 
-        if (!context.ClusterRules.EnforcesScriptClusterFlags || command.Name != "spublish") return null;
+        if (!context.ClusterFeatures.EnforcesScriptClusterFlags || command.Name != "spublish") return null;
         return shard.Owns(HashSlot.Of(arguments[1])) ? Confine(KeySpec.One, arguments) : NonLocalKey;
     }
 

@@ -23,7 +23,7 @@ internal static class StoredScripts
 
     /// <summary>Returns true if a table may take a script or library. From level 4 only <c>max-memory</c> limits them, like data.</summary>
     public static bool MayStoreScript(this in Execution x, HashValue table, int bytes) =>
-        x.Rules.HasConfigurableLimits || (table.Count < Limits.ScriptsMax && table.Elements.Bytes + bytes <= Limits.ScriptsBytesMax);
+        x.Features.HasConfigurableLimits || (table.Count < Limits.ScriptsMax && table.Elements.Bytes + bytes <= Limits.ScriptsBytesMax);
 
     /// <summary>Stores a source from SCRIPT LOAD. Returns false if the limits do not allow it.</summary>
     public static bool TryLoad(this ref Execution x, ScriptId id, scoped ReadOnlySpan<byte> source)

@@ -11,7 +11,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
     private const int RulesMax = 1024;
     private const int RuleBytesMax = 64 * 1024;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         if (arguments.Count > RulesMax) return "ERR too many rules for one user";
         var bytes = 0;
@@ -19,7 +19,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
         if (bytes > RuleBytesMax) return "ERR the rules of one user are too long";
         if (arguments[3].IsEmpty || arguments[3].IndexOfAnyInRange((byte)0, (byte)' ') >= 0)
             return "ERR Usernames can't contain spaces or null characters";
-        return base.CheckAt(rules, arguments);
+        return base.CheckAt(features, arguments);
     }
 
     private protected override void Change(ref Execution x, UserList users)
@@ -28,7 +28,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
         var tokens = new string[x.Count - 4];
         for (var i = 0; i < tokens.Length; i++) tokens[i] = Encoding.Latin1.GetString(x[i + 4]);
         var user = users.Find(name) ?? new User(name);
-        var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, x.Rules, out user);
+        var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, x.Features, out user);
         var changed = problem is null ? users.With(user) : users;
         if (changed.IsTooLong) problem = "there are too many users";
         if (problem is not null)
@@ -72,7 +72,7 @@ internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Repla
 {
     private protected override void Change(ref Execution x, UserList users)
     {
-        if (UserArgument.Decode(x[2], x.Rules, out users) is null) x.Log.Users = users;
+        if (UserArgument.Decode(x[2], x.Features, out users) is null) x.Log.Users = users;
         x.Reply.Ok();
     }
 }
@@ -85,15 +85,15 @@ internal abstract class UsersOperation(int code, string line, string summary) : 
     code, "server", line, summary,
     CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.Composed | CommandFlags.ChangesUsers, KeySpec.None)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        UserArgument.Decode(arguments[2], rules, out _) is { } problem ? "ERR " + problem : null;
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        UserArgument.Decode(arguments[2], features, out _) is { } problem ? "ERR " + problem : null;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryBeginDefinitionChange()) return;
         var users = x.Log.Users ?? x.FindConfiguredUsers();
         x.Budget.ChargeElements(x[2].Length / Limits.ElementBytes);
-        if (users is null) Invariant.Holds(UserArgument.Decode(x[2], x.Rules, out users) is null);
+        if (users is null) Invariant.Holds(UserArgument.Decode(x[2], x.Features, out users) is null);
         Change(ref x, users!);
     }
 

@@ -17,11 +17,11 @@ internal sealed class RaiseLevel() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var raised = Rules.At(Math.Max(x.Rules.Level, (int)x.Integer(1)));
+        var raised = Features.At(Math.Max(x.Features.Level, (int)x.Integer(1)));
 
         // An older area holds copies of the store's code, which level 6 would take for staged code, and so undo later changes to it.
-        if (raised.MergesCodeAtCommit && !x.Rules.MergesCodeAtCommit) x.Log.Staging.DropRestore();
-        x.Log.Rules = raised;
+        if (raised.MergesCodeAtCommit && !x.Features.MergesCodeAtCommit) x.Log.Staging.DropRestore();
+        x.Log.Features = raised;
         x.Reply.Integer(raised.Level);
     }
 }

@@ -15,12 +15,12 @@ internal sealed class StageBegin() : StageOperation(
     /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
     private const int ChunkBytes = 240 * 1024;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        ModeOf(arguments, rules) is null ? Errors.Syntax : base.CheckAt(rules, arguments);
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        ModeOf(arguments, features) is null ? Errors.Syntax : base.CheckAt(features, arguments);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
-        var mode = ModeOf(x.Arguments, x.Rules)!.Value;
+        var mode = ModeOf(x.Arguments, x.Features)!.Value;
         if (x.Shard?.IsMoving == true)
         {
             x.Reply.Error("ERR slots are moving to or from this shard; wait until 'shard list' shows no move");
@@ -29,15 +29,15 @@ internal sealed class StageBegin() : StageOperation(
 
         if (mode == StagingMode.IntoEmpty && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
         if (id == staging.Area?.Id && !StagedDefinitions.RequireMergeable(ref x, staging.Area)) return;
-        staging.Begin(id, mode, x.Index, x.Now, x.Rules);
+        staging.Begin(id, mode, x.Index, x.Now, x.Features);
         x.Reply.Integer(Math.Min(ChunkBytes, x.ValueBytesMax));
     }
 
-    private static StagingMode? ModeOf(RequestArguments arguments, Rules rules) => arguments.Count switch
+    private static StagingMode? ModeOf(RequestArguments arguments, Features features) => arguments.Count switch
     {
         3 => StagingMode.IntoEmpty,
         4 when arguments.Is(3, "REPLACE"u8) => StagingMode.Replace,
-        4 when arguments.Is(3, "REPLACEKEYS"u8) && rules.MergesCodeAtCommit => StagingMode.ReplaceKeys,
+        4 when arguments.Is(3, "REPLACEKEYS"u8) && features.MergesCodeAtCommit => StagingMode.ReplaceKeys,
         _ => null,
     };
 }
@@ -49,8 +49,8 @@ internal sealed class StageBegin() : StageOperation(
 internal sealed class StageAppend() : StageOperation(
     441, "APPEND id offset chunk", "Adds the next bytes to a staging area.", CommandFlags.DenyOutOfMemory)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
-        base.CheckAt(rules, arguments) ?? CheckNumber(arguments[3]);
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        base.CheckAt(features, arguments) ?? CheckNumber(arguments[3]);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
@@ -87,11 +87,11 @@ internal sealed class StageCommit() : StageOperation(
     442, "COMMIT id length checksum [USERS rules|HOLD]", "Atomically replaces all data with that of a staging area.",
     CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         if (arguments.Count > 5 && !HoldsExpiry(arguments) && !ReplacesUsers(arguments)) return Errors.Syntax;
-        if (ReplacesUsers(arguments) && UserArgument.Decode(arguments[6], rules, out _) is { } problem) return "ERR " + problem;
-        return base.CheckAt(rules, arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
+        if (ReplacesUsers(arguments) && UserArgument.Decode(arguments[6], features, out _) is { } problem) return "ERR " + problem;
+        return base.CheckAt(features, arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
     }
 
     public override CommandSpec? ImpliedCommand(RequestArguments arguments) =>
@@ -114,7 +114,7 @@ internal sealed class StageCommit() : StageOperation(
                 return;
             }
 
-            var users = ReplacesUsers(x.Arguments) && UserArgument.Decode(x[6], x.Rules, out var read) is null ? read : null;
+            var users = ReplacesUsers(x.Arguments) && UserArgument.Decode(x[6], x.Features, out var read) is null ? read : null;
             if (!StagedDefinitions.TryCommit(ref x, area, HoldsExpiry(x.Arguments), users)) return;
         }
 
@@ -171,7 +171,7 @@ internal abstract class StageOperation : Operation
 
     public sealed override int Level => FeatureLevel.V3;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out var id) && id > 0 ? null : "ERR the id of a staging area must be a positive integer";
 
     internal sealed override void Run(ref Execution x) => Run(ref x, x.Log.Staging, x.Integer(2));

@@ -21,7 +21,7 @@ internal sealed class MemoryUsage() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (x.Find(x[2]) is { } item) x.Reply.Integer(item.Memory.At(x.Rules));
+        if (x.Find(x[2]) is { } item) x.Reply.Integer(item.Memory.At(x.Features));
         else x.Reply.Null();
     }
 }

@@ -25,7 +25,7 @@ internal sealed class ShardLevel() : ShardOperation(653, "LEVEL", "Returns the f
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        x.Reply.Integer(x.Rules.Level);
+        x.Reply.Integer(x.Features.Level);
         return null;
     }
 }
@@ -52,7 +52,7 @@ internal sealed class ShardOffer() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, held) = (x.Integer(2), shard.Definitions);
-        if (shard is { Id: 0, HasDefinitions: true } || DefinitionPart.Decode(x[3], x.Rules) is not { } parts) return Invalid;
+        if (shard is { Id: 0, HasDefinitions: true } || DefinitionPart.Decode(x[3], x.Features) is not { } parts) return Invalid;
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
@@ -139,7 +139,7 @@ internal sealed class ShardDefine() : ShardOperation(
                 Libraries.Add(ref x, name, part.Value.Span);
                 break;
             case DefinitionKind.Users:
-                x.Log.Users = part.Value.IsEmpty ? null : UserArgument.DecodeUntrimmed(part.Value.Span, x.Rules);
+                x.Log.Users = part.Value.IsEmpty ? null : UserArgument.DecodeUntrimmed(part.Value.Span, x.Features);
                 break;
             case DefinitionKind.ScriptLimit:
                 ScriptLimit.Set(ref x, isLong: !part.Value.IsEmpty);
@@ -159,7 +159,7 @@ internal sealed class ShardShare() : ShardOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Rules) : null;
+        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Features) : null;
         if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
         if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
         foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
@@ -173,7 +173,7 @@ internal sealed class ShardConfigure() : ShardOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Rules) is null) return "ERR invalid users";
+        if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Features) is null) return "ERR invalid users";
         x.SetTable(SystemTables.ConfiguredUsers, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
         x.RaiseDefinitionVersion();
         return null;

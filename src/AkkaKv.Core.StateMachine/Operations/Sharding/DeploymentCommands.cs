@@ -15,7 +15,7 @@ internal sealed class ShardCreate() : ShardOperation(
     {
         var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = false };
         var directory = ShardDirectory.Of(listing);
-        if (x.Rules.HasShardRepair) directory = directory with { Deployment = Mix(listing.Cluster, x.Index) };
+        if (x.Features.HasShardRepair) directory = directory with { Deployment = Mix(listing.Cluster, x.Index) };
         x.Log.Shard = new ShardState(0, directory);
         return null;
     }
@@ -111,7 +111,7 @@ internal sealed class ShardMove() : PlanOperation(475, "MOVE slots shard [bytes-
     private protected override string? Change(ref Execution x, ref ShardDirectory directory)
     {
         var (id, plan) = ((int)x.Integer(3), directory.Plan);
-        if (!x.Rules.HasShardRepair && !directory.Assignable.Contains(id))
+        if (!x.Features.HasShardRepair && !directory.Assignable.Contains(id))
             return $"ERR shard {id} does not exist, has not joined yet, or is being removed";
         if (directory.Shards.ElementAtOrDefault(id) is not { HasJoined: true, IsRemoved: false })
             return $"ERR shard {id} does not exist, has not joined yet, or has been removed";

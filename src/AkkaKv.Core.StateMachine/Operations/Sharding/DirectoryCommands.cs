@@ -26,9 +26,9 @@ internal sealed class ShardLearn() : ShardOperation(
 
         // A removed shard may be shut down before it has reached all others, so shard 0 repeats the news.
         var repeats = shard.Id == 0 && shard.Directory.Members.Any(member => merged.Shards[member].IsRemoved);
-        if (repeats && x.Rules.HasShardRepair && merged.Plan.Goal.Ranges.Any(range => merged.Shards[range.Owner.Shard].IsRemoved))
+        if (repeats && x.Features.HasShardRepair && merged.Plan.Goal.Ranges.Any(range => merged.Shards[range.Owner.Shard].IsRemoved))
             merged = merged with { Plan = merged.WithoutRemovedTargets(merged.Plan) with { Version = shard.NumberOf(x.Index) } };
-        var mustSuspend = x.Rules.HasShardRepair && shard.Listing.HasJoined
+        var mustSuspend = x.Features.HasShardRepair && shard.Listing.HasJoined
             && (shard.IsReplacedIn(other, shard.Listing.Cluster) || shard.IsOutdatedBy(other));
         x.Log.Shard = shard with
         {

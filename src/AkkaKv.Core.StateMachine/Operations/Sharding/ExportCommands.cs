@@ -125,7 +125,7 @@ internal sealed class ShardPurge() : ShardOperation(
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        if (x.Count > 3 && x.Rules.Level < FeatureLevel.V6) return Errors.WrongNumberOfArguments(Name);
+        if (x.Count > 3 && x.Features.Level < FeatureLevel.V6) return Errors.WrongNumberOfArguments(Name);
         var (keysLeft, visits) = (x.Count > 3 ? x.Integer(3) : VisitsMax, 0);
         var (databases, items) = (x.Log.Databases, new List<Item>());
         var (database, partition) = Math.DivRem(x.Integer(2) % Cursors, KeyTable.PartitionCount);

@@ -42,9 +42,9 @@ internal sealed class ShardAppend() : ImportOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
     {
-        if (x[5].IsEmpty && x.Rules.HasPatches)
+        if (x[5].IsEmpty && x.Features.HasPatches)
         {
-            x.Reply.Integer(x.Rules.Level);
+            x.Reply.Integer(x.Features.Level);
             return null;
         }
 
@@ -106,7 +106,7 @@ internal sealed class ShardOwn() : ImportOperation(
     public static void TakeSlots(ref Execution x, ShardState shard, long generation)
     {
         var area = x.Log.Staging.Area!;
-        var isLarge = area.Databases.Count > InlineKeysMax || (x.Rules.EstimatesRecords && area.Databases.Memory.Bytes > InlineBytesMax);
+        var isLarge = area.Databases.Count > InlineKeysMax || (x.Features.EstimatesRecords && area.Databases.Memory.Bytes > InlineBytesMax);
         if (!x.Log.IsOffThread && isLarge)
         {
             x.Budget.RefuseAsTooLarge();

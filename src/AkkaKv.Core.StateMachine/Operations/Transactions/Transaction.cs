@@ -54,18 +54,18 @@ internal sealed class Transaction() : Operation(
     }
 
     /// <summary>Returns the most commands of a transaction. From level 3 only its size and its budget limit them.</summary>
-    public static int CommandsMaxAt(Rules rules) => rules.HasLargeCommands ? int.MaxValue : Limits.CommandsPerRequestMax;
+    public static int CommandsMaxAt(Features features) => features.HasLargeCommands ? int.MaxValue : Limits.CommandsPerRequestMax;
 
-    internal override string? CheckAt(Rules rules, RequestArguments arguments)
+    internal override string? CheckAt(Features features, RequestArguments arguments)
     {
-        if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(rules)) return Malformed;
+        if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(features)) return Malformed;
         var reader = new OperationReader();
         var commands = EncodedInnerCommands(arguments);
         for (; count > 0; count--)
         {
-            if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(rules)) return Malformed;
+            if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(features)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
-            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules) is not null)
+            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, features.ValueBytesMax, features) is not null)
                 return Malformed;
         }
 
@@ -100,8 +100,8 @@ internal sealed class Transaction() : Operation(
             Invariant.Holds(reader.TryRead(ref commands, out var command));
             x.EnterNext(command);
             if (x.IsInLog && command.Operation.Is(CommandFlags.ReadOnly)) x.Observer?.OnRead(command.Operation, command.Arguments);
-            if (command.Operation.CheckAt(x.Rules, command.Arguments) is { } error) x.Reply.Error(error);
-            else command.Operation.RunAt(x.Rules, ref x);
+            if (command.Operation.CheckAt(x.Features, command.Arguments) is { } error) x.Reply.Error(error);
+            else command.Operation.RunAt(x.Features, ref x);
         }
 
         x.MayWriteAnyKey = false;

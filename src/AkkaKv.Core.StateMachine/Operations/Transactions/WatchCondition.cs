@@ -23,11 +23,11 @@ internal readonly record struct WatchCondition(long Version, LogIndex? Unchanged
     /// <summary>Creates the condition that a key stays as a read found it.</summary>
     /// <param name="item">What the key held; null if it was absent.</param>
     /// <param name="applied">The last entry that the read saw.</param>
-    /// <param name="rules">The cluster's rules before the read.</param>
-    public static WatchCondition Of(Item? item, LogIndex applied, Rules rules)
+    /// <param name="features">The cluster's rules before the read.</param>
+    public static WatchCondition Of(Item? item, LogIndex applied, Features features)
     {
         var version = item?.Version.Value ?? Transaction.Absent;
-        if (!rules.HasRemovalHistory) return new WatchCondition(version);
+        if (!features.HasRemovalHistory) return new WatchCondition(version);
         if (item is not CollectionItem { Times: { } times }) return new WatchCondition(version, applied);
         var next = times.Times.From((ulong)times.Timestamp + 1);
         return new WatchCondition(version, applied, next.IsFound ? (long)ScoreIndex.NumberAt(next) : Item.NoExpiry);

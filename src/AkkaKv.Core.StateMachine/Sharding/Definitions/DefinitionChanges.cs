@@ -79,6 +79,6 @@ internal static class DefinitionChanges
     /// <summary>Returns the users of <see cref="SystemTables.ConfiguredUsers"/>; null if there are none.</summary>
     public static UserList? FindConfiguredUsers(this in Execution x) =>
         x.Log.Shard is not null && x.GetTable(SystemTables.ConfiguredUsers).Find([]) is { IsFound: true } cursor
-            ? UserArgument.DecodeUntrimmed(cursor.Value, x.Rules)
+            ? UserArgument.DecodeUntrimmed(cursor.Value, x.Features)
             : null;
 }

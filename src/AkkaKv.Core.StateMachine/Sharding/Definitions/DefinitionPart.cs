@@ -38,13 +38,13 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
 {
     public byte[] Key => [(byte)Kind, .. Name.Span];
 
-    private bool IsValidAt(Rules rules) => Kind switch
+    private bool IsValidAt(Features features) => Kind switch
     {
-        DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, rules),
+        DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, features),
         DefinitionKind.Library => ItemValidator.IsLibrary(Name.Span, Value.Span),
-        DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, rules) is not null,
-        DefinitionKind.Index => rules.StagesIndexes && ModuleTable.Definitions.Accepts(Name.Span, Value.Span),
-        DefinitionKind.IndexRemoval => rules.StagesIndexes,
+        DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, features) is not null,
+        DefinitionKind.Index => features.StagesIndexes && ModuleTable.Definitions.Accepts(Name.Span, Value.Span),
+        DefinitionKind.IndexRemoval => features.StagesIndexes,
         _ => Enum.IsDefined(Kind),
     };
 
@@ -72,7 +72,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
     }
 
     /// <summary>Returns the parts of a chunk; null if any of them is malformed.</summary>
-    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk, Rules rules)
+    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk, Features features)
     {
         var parts = new List<DefinitionPart>();
         while (!chunk.IsEmpty)
@@ -81,7 +81,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
             parts.Add(Of(key.ToArray(), value.ToArray()));
         }
 
-        return parts.TrueForAll(part => part.IsValidAt(rules)) ? parts : null;
+        return parts.TrueForAll(part => part.IsValidAt(features)) ? parts : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> chunk, ReadOnlySpan<byte> bytes)

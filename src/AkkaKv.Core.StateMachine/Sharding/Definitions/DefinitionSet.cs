@@ -30,11 +30,15 @@ internal sealed class DefinitionSet(KeyValueState state)
 
     /// <summary>Returns the parts that turn an earlier version into this one.</summary>
     /// <param name="earlier">Null for all parts.</param>
-    /// <param name="rules">The rules of the receiving shard.</param>
-    public IEnumerable<DefinitionPart> ChangesSince(DefinitionSet? earlier, Rules rules)
+    /// <param name="features">The features of the receiving shard.</param>
+    public IEnumerable<DefinitionPart> ChangesSince(DefinitionSet? earlier, Features features)
     {
         if (earlier is null || earlier._users != _users || (!HasUsers && !earlier.ConfiguredUsers.Span.SequenceEqual(ConfiguredUsers.Span)))
-            yield return new(DefinitionKind.Users, default, _users is null ? ConfiguredUsers : UserArgument.EncodeUntrimmed(_users, rules));
+        {
+            yield return new(
+                DefinitionKind.Users, default, _users is null ? ConfiguredUsers : UserArgument.EncodeUntrimmed(_users, features));
+        }
+
         if (earlier?._hasLongLimit != _hasLongLimit) yield return new(DefinitionKind.ScriptLimit, default, new byte[_hasLongLimit ? 1 : 0]);
         foreach (var part in Compare(earlier?._libraries ?? default, _libraries, DefinitionKind.Library, DefinitionKind.LibraryRemoval))
             yield return part;

@@ -17,7 +17,7 @@ internal static class ItemPatcher
     /// <summary>Returns the reason why the record is invalid, after which the staging area must be dropped; otherwise null.</summary>
     public static string? Apply(ref Execution x, Databases databases, scoped ReadOnlySpan<byte> body)
     {
-        if (ItemHeader.Read(ref body, x.Rules) is not { Database: < Limits.DatabasesMax, Elements: 0, Auxiliary: 0 } header
+        if (ItemHeader.Read(ref body, x.Features) is not { Database: < Limits.DatabasesMax, Elements: 0, Auxiliary: 0 } header
             || CostOf(body) is not { } cost)
         {
             return "a patch is malformed";

@@ -26,7 +26,7 @@ internal sealed class RemovalHistory : IWriteObserver, IStatePart
     public string Name => "removal history";
 
     /// <summary>Starts an entry. Below level 3 nothing is recorded, because older snapshots do not contain the history.</summary>
-    public void Begin(LogIndex entry, Rules rules) => _entry = rules.HasRemovalHistory ? entry : LogIndex.Zero;
+    public void Begin(LogIndex entry, Features features) => _entry = features.HasRemovalHistory ? entry : LogIndex.Zero;
 
     public void OnWrite(int database, Item? old, Item? item)
     {
@@ -76,9 +76,9 @@ internal sealed class RemovalHistory : IWriteObserver, IStatePart
         void Write(long number) => output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)number));
     }
 
-    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last)
     {
-        if (!rules.HasRemovalHistory) return false;
+        if (!features.HasRemovalHistory) return false;
         for (var database = 0; database < _replacedAt.Length; database++)
             if (!TryRead(ref bytes, last.Value, out _replacedAt[database])) return false;
 

@@ -57,10 +57,10 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     public long AllocatedBytes { get; private set; }
 
     /// <summary>Opens a scope.</summary>
-    public Savepoint Begin(Rules rules)
+    public Savepoint Begin(Features features)
     {
         var savepoint = new Savepoint(_scopeStart, _runs.Count);
-        (_scopeStart, _chargesAll, IsRecording) = (_changes.Count, rules.ChargesTemporaryMemory, true);
+        (_scopeStart, _chargesAll, IsRecording) = (_changes.Count, features.ChargesTemporaryMemory, true);
         _depth++;
         return savepoint;
     }

@@ -76,11 +76,11 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
     /// Returns the number of members that sort before a name, or with <paramref name="orEqual"/> up to and including it. The result is
     /// meaningful if the names ascend with the ranks. Below feature level 6 it counts only the members with the lowest score.
     /// </summary>
-    public long CountBefore(ReadOnlySpan<byte> name, bool orEqual, Rules rules)
+    public long CountBefore(ReadOnlySpan<byte> name, bool orEqual, Features features)
     {
         if (IsEmpty) return 0;
         var lowest = ScoreIndex.NumberAt(ScoreIndex.Order.First);
-        if (!rules.LexRangesSpanScores || lowest == ScoreIndex.NumberAt(ScoreIndex.Order.At(Count - 1)))
+        if (!features.LexRangesSpanScores || lowest == ScoreIndex.NumberAt(ScoreIndex.Order.At(Count - 1)))
         {
             var cursor = ScoreIndex.Find(name, lowest);
             return cursor.Index + (orEqual && cursor.IsFound ? 1 : 0);

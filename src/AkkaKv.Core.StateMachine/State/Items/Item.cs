@@ -60,7 +60,7 @@ public abstract class Item
     /// </summary>
     public abstract long MemoryBytes { get; }
 
-    /// <summary><see cref="MemoryBytes"/> by the rules of every feature level.</summary>
+    /// <summary><see cref="MemoryBytes"/> by the features of every level.</summary>
     internal abstract MemoryEstimate Memory { get; }
 
     /// <summary>The most bytes that the item takes in a snapshot.</summary>

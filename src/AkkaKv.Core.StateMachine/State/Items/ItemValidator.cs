@@ -21,8 +21,8 @@ internal static class ItemValidator
         : null;
 
     /// <summary>Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.</summary>
-    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, Rules rules) =>
-        name.Length == ScriptId.Length && source.Length <= rules.ScriptBytesMax
+    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, Features features) =>
+        name.Length == ScriptId.Length && source.Length <= features.ScriptBytesMax
         && ScriptId.Of(source) == ScriptId.FromBytes(name);
 
     /// <summary>Returns true for the name of a library and its <see cref="LibraryRecord"/>.</summary>
@@ -30,8 +30,8 @@ internal static class ItemValidator
         System.Text.Ascii.IsValid(name) && LibraryRecord.IsValid(record);
 
     /// <summary>Applies the additional rules for a field of one of the hashes in the system database.</summary>
-    public static bool IsSystemField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
-        SystemTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
+    public static bool IsSystemField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Features features) =>
+        SystemTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, features)
         : ModuleTable.Definitions.Table.HasName(table) ? ModuleTable.Definitions.IsValid(value)
         : !SystemTables.Libraries.HasName(table) || IsLibrary(NameTree.In(key), value);
 

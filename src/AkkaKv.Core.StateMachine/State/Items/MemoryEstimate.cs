@@ -38,5 +38,5 @@ internal readonly record struct MemoryEstimate(long Bytes, long ObjectBytes)
     public static MemoryEstimate OfObject(long objectBytes) => new(objectBytes + HeapSize.ObjectAddress, objectBytes);
 
     /// <summary>Returns the figure that counts at a feature level.</summary>
-    public long At(Rules rules) => rules.EstimatesRecords ? Bytes : ObjectBytes;
+    public long At(Features features) => features.EstimatesRecords ? Bytes : ObjectBytes;
 }

@@ -167,7 +167,7 @@ internal sealed class Databases
     public void TrimScripts(long commandMemoryMax) => _scripts?.Compiled.Trim(commandMemoryMax);
 
     /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
-    public Savepoint BeginScope(Rules rules) => new(UndoLog.Begin(rules), Outcomes.Savepoint, Notifier.Position);
+    public Savepoint BeginScope(Features features) => new(UndoLog.Begin(features), Outcomes.Savepoint, Notifier.Position);
 
     /// <summary>Closes the innermost scope. A rollback also withdraws its notifications, and makes its commands no-ops.</summary>
     public void EndScope(in Savepoint start, bool rollsBack)
@@ -211,7 +211,7 @@ internal sealed class Databases
     public Databases CreateHidden() => new(_hash, Views, Writer, Reclaimer) { IsExpiryHeld = true, Budget = Budget };
 
     /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
-    public void ReplaceWith(Databases staged, Rules rules)
+    public void ReplaceWith(Databases staged, Features features)
     {
         for (var number = 0; number < _keyspaces.Length; number++)
         {
@@ -219,7 +219,7 @@ internal sealed class Databases
             else Find(number)?.Clear();
 
             // Below level 6 an empty database counts as replaced only if the area has created it, which a snapshot does not show.
-            if (rules.AnnouncesRestores) Removals.OnReplace(number);
+            if (features.AnnouncesRestores) Removals.OnReplace(number);
         }
 
         NotifyAll();

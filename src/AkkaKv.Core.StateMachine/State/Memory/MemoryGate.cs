@@ -112,7 +112,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// <summary>Returns false if the command has grown the data too far. It is then rolled back, and has no reply.</summary>
     private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, ref Execution x)
     {
-        var (before, replyStart, savepoint) = (UnboundedBytes(), x.Reply.Length, context.Databases.BeginScope(x.Rules));
+        var (before, replyStart, savepoint) = (UnboundedBytes(), x.Reply.Length, context.Databases.BeginScope(x.Features));
         Apply(operation, large, ref x);
 
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
@@ -133,7 +133,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var bounded = state.TableOf(Databases.SystemDatabase) is { Count: > 0 } table
             ? table.Memory - table.ItemMemory + (context.FindTable(SystemTables.RecentScripts)?.Memory ?? default)
             : default;
-        return (context.Databases.Memory - bounded).At(context.Rules) + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
+        return (context.Databases.Memory - bounded).At(context.Features) + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
     }
 
     /// <summary>R32: a full store still grants locks, up to their reserve.</summary>

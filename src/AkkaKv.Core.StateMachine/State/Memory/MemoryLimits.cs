@@ -47,8 +47,8 @@ internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolic
 /// <summary>Holds the logged limits. They need no rollback, because only a server's own command changes them.</summary>
 internal sealed class MemoryLimitsPart() : ValuePart<StrongBox<MemoryLimits>>(SnapshotBlock.MemoryLimits, "memory limits", undoLog: null)
 {
-    protected override byte[] Encode(StrongBox<MemoryLimits> value, Rules rules) => value.Value.Encode();
+    protected override byte[] Encode(StrongBox<MemoryLimits> value, Features features) => value.Value.Encode();
 
-    protected override StrongBox<MemoryLimits>? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>
-        rules.HasMemoryLimits && MemoryLimits.Decode(bytes) is { } limits ? new(limits) : null;
+    protected override StrongBox<MemoryLimits>? Decode(ReadOnlySpan<byte> bytes, Features features) =>
+        features.HasMemoryLimits && MemoryLimits.Decode(bytes) is { } limits ? new(limits) : null;
 }

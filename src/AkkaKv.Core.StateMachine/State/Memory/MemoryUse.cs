@@ -95,14 +95,14 @@ internal readonly struct MemoryUse
     {
         get
         {
-            var (bytes, rules) = (_state.UserBytes, _state.Rules);
+            var (bytes, features) = (_state.UserBytes, _state.Features);
             for (var database = 0; database <= Databases.SystemDatabase; database++)
             {
                 if (_state.TableOf(database) is not { Count: > 0 } table) continue;
-                var (all, expiries) = (table.Memory.At(rules), table.Expiries);
+                var (all, expiries) = (table.Memory.At(features), table.Expiries);
                 var own = database == Databases.SystemDatabase || table.EvictableCount(Policy) == 0
                     ? all
-                    : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(rules);
+                    : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(features);
                 bytes += own + (database == 0 && _limits.LocalBytes > 0 ? (long)((Int128)_limits.LocalBytes * own / all) : 0);
             }
 

@@ -26,9 +26,9 @@ internal sealed class BackupTime : IStatePart
         return _ => bytes;
     }
 
-    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last)
     {
-        Last = rules.HasBackupTime && bytes.Length == sizeof(long) ? bytes.TakeInt64() : 0;
+        Last = features.HasBackupTime && bytes.Length == sizeof(long) ? bytes.TakeInt64() : 0;
         return Last > 0;
     }
 }

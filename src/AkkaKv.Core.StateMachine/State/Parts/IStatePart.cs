@@ -16,16 +16,16 @@ internal interface IStatePart
 
     /// <summary>Fills the part of a new state from a snapshot. Returns false if the bytes are malformed, or the level lacks it.</summary>
     /// <param name="bytes">The result of a <see cref="PartEncoder"/>.</param>
-    /// <param name="rules">The rules of the snapshot's level.</param>
+    /// <param name="features">The features of the snapshot's level.</param>
     /// <param name="last">The last entry of the snapshot.</param>
-    bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last);
+    bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last);
 }
 
 /// <summary>
-/// Encodes a part in the format of a feature level. The format of <see cref="Rules.Current"/> must lose nothing, because the digest is
+/// Encodes a part in the format of a feature level. The format of <see cref="Features.Current"/> must lose nothing, because the digest is
 /// computed from it.
 /// </summary>
-internal delegate ReadOnlyMemory<byte> PartEncoder(Rules rules);
+internal delegate ReadOnlyMemory<byte> PartEncoder(Features features);
 
 /// <summary>An immutable copy of an <see cref="IStatePart"/>.</summary>
 internal sealed record CapturedPart(SnapshotBlock Block, string Name, PartEncoder Encode);

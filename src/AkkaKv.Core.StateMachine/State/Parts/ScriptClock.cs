@@ -17,9 +17,9 @@ internal sealed class ScriptClock : IStatePart
     /// entry, which fencing tokens rely on (rule R32). A script takes over a microsecond, so this stays close to the timestamp.
     /// </summary>
     /// <param name="timestamp">The timestamp of the entry, in Unix milliseconds.</param>
-    /// <param name="rules">The rules of the entry.</param>
-    public long Next(long timestamp, Rules rules) =>
-        rules.HasUniqueScriptTime ? Last = Math.Max(timestamp * 1000, Last + 1) : timestamp * 1000;
+    /// <param name="features">The rules of the entry.</param>
+    public long Next(long timestamp, Features features) =>
+        features.HasUniqueScriptTime ? Last = Math.Max(timestamp * 1000, Last + 1) : timestamp * 1000;
 
     public PartEncoder? Capture()
     {
@@ -28,9 +28,9 @@ internal sealed class ScriptClock : IStatePart
         return Last == 0 ? null : _ => bytes;
     }
 
-    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last)
     {
-        if (!rules.HasUniqueScriptTime || bytes.Length != sizeof(long)) return false;
+        if (!features.HasUniqueScriptTime || bytes.Length != sizeof(long)) return false;
         Last = bytes.TakeInt64();
         return true;
     }

@@ -42,40 +42,40 @@ internal abstract class ValuePart<T>(SnapshotBlock block, string name, UndoLog? 
     /// <summary>Sets and publishes the value outside any entry.</summary>
     public void Reset(T? value) => _value = _published = value;
 
-    public PartEncoder? Capture() => _value is { } value && !IsInitial(value) ? rules => Encode(value, rules) : null;
+    public PartEncoder? Capture() => _value is { } value && !IsInitial(value) ? features => Encode(value, features) : null;
 
-    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Features features, LogIndex last)
     {
-        Reset(Decode(bytes, rules));
+        Reset(Decode(bytes, features));
         return _value is not null;
     }
 
     /// <summary>Returns true if a value means the same as none. Snapshots then have no block for it.</summary>
     protected virtual bool IsInitial(T value) => false;
 
-    protected abstract byte[] Encode(T value, Rules rules);
+    protected abstract byte[] Encode(T value, Features features);
 
     /// <summary>Returns null if the bytes are malformed, or if the level lacks the part.</summary>
-    protected abstract T? Decode(ReadOnlySpan<byte> bytes, Rules rules);
+    protected abstract T? Decode(ReadOnlySpan<byte> bytes, Features features);
 }
 
 internal sealed class UsersPart(UndoLog undoLog) : ValuePart<UserList>(SnapshotBlock.Users, "users", undoLog)
 {
-    protected override byte[] Encode(UserList value, Rules rules) =>
-        rules.HasStructuredUsers ? UserCodec.Encode(value) : Encoding.Latin1.GetBytes(value.ToString());
+    protected override byte[] Encode(UserList value, Features features) =>
+        features.HasStructuredUsers ? UserCodec.Encode(value) : Encoding.Latin1.GetBytes(value.ToString());
 
-    protected override UserList? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>
-        rules.HasStructuredUsers ? UserCodec.Decode(bytes) : LegacyUserText.Decode(Encoding.Latin1.GetString(bytes));
+    protected override UserList? Decode(ReadOnlySpan<byte> bytes, Features features) =>
+        features.HasStructuredUsers ? UserCodec.Decode(bytes) : LegacyUserText.Decode(Encoding.Latin1.GetString(bytes));
 }
 
 internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>(SnapshotBlock.Settings, "settings", undoLog)
 {
     protected override bool IsInitial(ClusterSettings value) => value.IsDefault;
 
-    protected override byte[] Encode(ClusterSettings value, Rules rules) => Encoding.ASCII.GetBytes(value.ToString());
+    protected override byte[] Encode(ClusterSettings value, Features features) => Encoding.ASCII.GetBytes(value.ToString());
 
-    protected override ClusterSettings? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>
-        rules.HasClusterSettings ? ClusterSettings.Parse(Encoding.ASCII.GetString(bytes)) : null;
+    protected override ClusterSettings? Decode(ReadOnlySpan<byte> bytes, Features features) =>
+        features.HasClusterSettings ? ClusterSettings.Parse(Encoding.ASCII.GetString(bytes)) : null;
 }
 
 /// <summary>
@@ -84,10 +84,10 @@ internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>
 /// </summary>
 internal sealed class ShardPart(StagingState staging) : ValuePart<ShardState>(SnapshotBlock.Shard, "shard state", undoLog: null)
 {
-    protected override byte[] Encode(ShardState value, Rules rules) => ShardEncoder.Encode(value);
+    protected override byte[] Encode(ShardState value, Features features) => ShardEncoder.Encode(value);
 
-    protected override ShardState? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>
-        rules.HasShards && ShardDecoder.DecodeState(bytes) is { } shard && (shard.Incoming is null || staging.Area is not null)
+    protected override ShardState? Decode(ReadOnlySpan<byte> bytes, Features features) =>
+        features.HasShards && ShardDecoder.DecodeState(bytes) is { } shard && (shard.Incoming is null || staging.Area is not null)
             ? shard
             : null;
 }

@@ -34,7 +34,7 @@ internal sealed class PointInTimeView : OldVersionReader
 
     public required StoreRegistry Registry { get; init; }
 
-    public required Rules Rules { get; init; }
+    public required Features Features { get; init; }
 
     /// <summary>See <see cref="KeyValueState.Shard"/>.</summary>
     public required ShardState? Shard { get; init; }

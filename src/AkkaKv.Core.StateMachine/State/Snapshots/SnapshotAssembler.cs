@@ -80,7 +80,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
-        if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Rules.HasChecksum))
+        if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Features.HasChecksum))
             throw Damaged("the state checksum is missing or out of order");
         if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
@@ -142,7 +142,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     {
         var part = State.Parts.Find(kind) ?? throw Damaged("a block has an unknown kind");
         if (!_parts.Add(kind) || _sessions.Count > 0 || _sessionsRestored) throw Damaged($"the block of the {part.Name} is out of order");
-        if (!part.TryLoad(payload, State.Rules, _position.Index)) throw Damaged($"the block of the {part.Name} is malformed");
+        if (!part.TryLoad(payload, State.Features, _position.Index)) throw Damaged($"the block of the {part.Name} is malformed");
     }
 
     private void ReadPending(ReadOnlySpan<byte> payload)
@@ -154,7 +154,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     private void ReadUpload(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
-        if (_sessionsRestored || !State.Rules.HasLargeCommands) throw Damaged("an upload is out of order");
+        if (_sessionsRestored || !State.Features.HasLargeCommands) throw Damaged("an upload is out of order");
         if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
         var ordinal = payload.TakeByte();
         var (session, id, deadline) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt64());

@@ -95,7 +95,7 @@ internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotI
         payload = payload[keyLength..];
         if (type != ItemType.String)
         {
-            if (DataTypeTable.Find(type, Rules.Current) is not CollectionType collection || !collection.IsShape(length, auxiliaryCount))
+            if (DataTypeTable.Find(type, Features.Current) is not CollectionType collection || !collection.IsShape(length, auxiliaryCount))
                 return "a collection is invalid";
             var header = new CollectionHeader(Key: [], collection, itemVersion, expireAt, length, auxiliaryCount);
             if (target.TryAddCollection(database, key, header, payload) is > 0 and var taken)

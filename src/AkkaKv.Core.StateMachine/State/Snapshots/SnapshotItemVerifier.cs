@@ -53,7 +53,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         var isValid = isAuxiliary
             ? _header.Type.Auxiliary!.IsElement(key, value, _elementKeys)
             : _header.Type.IsElement(key, value)
-                && (_database != Databases.SystemDatabase || ItemValidator.IsSystemField(_header.Key, key, value, Rules.Current));
+                && (_database != Databases.SystemDatabase || ItemValidator.IsSystemField(_header.Key, key, value, Features.Current));
         if (!isValid || (!_header.Type.IsPositional && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
             return Describe(ItemValidator.IsMalformed);
 

@@ -75,13 +75,13 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                 WritePreamble(output);
                 FillHeader();
                 WriteBlock(output, SnapshotBlock.Header);
-                if (view.Rules.Level > 1)
+                if (view.Features.Level > 1)
                 {
-                    PutInt32(view.Rules.Level);
+                    PutInt32(view.Features.Level);
                     WriteBlock(output, SnapshotBlock.Level);
                 }
 
-                if (view.Rules.HasChecksum)
+                if (view.Features.HasChecksum)
                 {
                     PutInt64((long)view.Checksum.Value);
                     WriteBlock(output, SnapshotBlock.Checksum);
@@ -89,7 +89,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 foreach (var part in view.Parts)
                 {
-                    _block.Write(part.Encode(view.Rules).Span);
+                    _block.Write(part.Encode(view.Features).Span);
                     WriteBlock(output, part.Block);
                 }
 

@@ -58,7 +58,7 @@ internal static class AdmissionRules
     {
         { IsReady: false } or { Listing: null } =>
             $"The store at {store.Server} is not ready; see `akkakv status --servers {store.Server}`.",
-        { Rules.HasShards: false, Level: var level } =>
+        { Features.HasShards: false, Level: var level } =>
             $"The store at {store.Server} is at feature level {level}, and shards need level {FeatureLevel.V5}. It gets there once all its "
             + "servers are up and run this release.",
         _ => null,

@@ -62,7 +62,8 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
     {
         using var client = new ShardClient(AddressesOf(store));
         return await Poll.UntilAsync(
-            client.Read, static report => report is { IsReady: true, Listing: not null, Rules.HasShards: true }, LevelTimeout, cancellation)
+            client.Read, static report => report is { IsReady: true, Listing: not null, Features.HasShards: true },
+            LevelTimeout, cancellation)
             .ConfigureAwait(false);
     }
 }

@@ -19,7 +19,7 @@ internal static class ReplacementRules
         if (others.TrueForAll(static shard => shard.Current is null))
             return "No other shard is reachable. Name one with --servers.";
         var reports = others.Select(static shard => shard.Report).Append(store.Report);
-        if (reports.Any(static report => report is { IsReady: true, Rules.HasShardRepair: false }))
+        if (reports.Any(static report => report is { IsReady: true, Features.HasShardRepair: false }))
             return "All servers of all shards, and of the new store, must run release 0.3.0 or later.";
         if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
             return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";

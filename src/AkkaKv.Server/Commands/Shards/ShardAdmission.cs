@@ -24,7 +24,7 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
             existing = existing with { Standalone = [.. FindStandalone(existing, servers)] };
         if (AdmissionRules.FindProblem(existing, fresh) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
-        if (existing.Report.Rules.StagesIndexes && !fresh.Report.Rules.StagesIndexes && first.HasIndexes())
+        if (existing.Report.Features.StagesIndexes && !fresh.Report.Features.StagesIndexes && first.HasIndexes())
         {
             throw new IOException(
                 $"The store at {fresh.Server} is at feature level {fresh.Report.Level}, and the search indexes need level 6. Upgrade all "

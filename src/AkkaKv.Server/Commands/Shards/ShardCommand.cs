@@ -88,7 +88,7 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     public Task CancelAsync() => ChangePlanAsync(
         Request<ShardStop>(BytesPerSecond),
         static _ => "No slot is moving.",
-        static (_, view) => view.First.Report is { IsReady: true, Rules.HasShardRepair: false }
+        static (_, view) => view.First.Report is { IsReady: true, Features.HasShardRepair: false }
             ? "All servers of shard 0 must run release 0.3.0 or later. Until then, `shard move` the slots back."
             : null);
 

@@ -168,7 +168,7 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
         var key = new SourceKey(database, ReadString(), expireAt);
         var encoding = (DumpType)code;
         var isModule = encoding == DumpType.Module;
-        if (DataTypeTable.Find(encoding, _version, isModule ? _scanner.PeekModuleId() : [], Rules.Current) is { } type)
+        if (DataTypeTable.Find(encoding, _version, isModule ? _scanner.PeekModuleId() : [], Features.Current) is { } type)
         {
             var fits = isModule ? _scanner.TryCaptureModule(out var content) : _scanner.TryCapture(encoding, type.Code, out content);
             Add(key, encoding, type, fits, content);

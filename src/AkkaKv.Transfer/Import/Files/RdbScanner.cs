@@ -57,7 +57,7 @@ internal sealed class RdbScanner(InputBuffer input)
     {
         if (!TryCapture(DumpType.String, ItemType.String, out var content))
             return null;
-        return DumpedString.TryRead(ref content, out var text, Rules.Current) && text.TryOpen(out var bytes)
+        return DumpedString.TryRead(ref content, out var text, Features.Current) && text.TryOpen(out var bytes)
             ? bytes.ToArray()
             : throw new InvalidDataException("a compressed string is invalid");
     }

@@ -96,7 +96,7 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
     {
         if (!DumpFormat.HasValidChecksum(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
             return false;
-        return DumpFormat.TypeOf(payload, Rules.Current) is { } type && sink.Add(key, (DumpType)code, type, content, now: 0) is null;
+        return DumpFormat.TypeOf(payload, Features.Current) is { } type && sink.Add(key, (DumpType)code, type, content, now: 0) is null;
     }
 
     private void LoadIndexes()

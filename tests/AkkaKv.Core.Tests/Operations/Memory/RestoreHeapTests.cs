@@ -55,7 +55,7 @@ public sealed class RestoreHeapTests
 
         var free = MemoryAllowance.For(append, heap, otherMiB << 20, uploadBytes: 0, largeInputBytes: null).StagedCopyBytes;
 
-        Assert.Equal(fits, new RecordBuffer().Take(ref chunk, Rules.Current, free, out _) is null);
+        Assert.Equal(fits, new RecordBuffer().Take(ref chunk, Features.Current, free, out _) is null);
     }
 
     [Fact]

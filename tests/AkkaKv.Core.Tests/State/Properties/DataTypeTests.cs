@@ -119,7 +119,7 @@ public sealed class DataTypeTests
     private static TestLog Filled(ItemType type, bool isLarge = false)
     {
         var (log, random) = (TestLog.AtLevel(FeatureLevel.Current), new Random(1));
-        var groups = DataTypeTable.Find(type, Rules.Current)!.Groups.Select(static group => group.Name).ToList();
+        var groups = DataTypeTable.Find(type, Features.Current)!.Groups.Select(static group => group.Name).ToList();
         var writes = OperationTable.All.Where(operation => groups.Contains(operation.Group) && operation.Is(CommandFlags.DenyOutOfMemory)
             && !operation.Is(CommandFlags.Internal | CommandFlags.Blocking) && (!isLarge || operation.Keys == KeySpec.One)).ToArray();
 

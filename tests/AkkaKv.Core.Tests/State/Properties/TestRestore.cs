@@ -18,7 +18,7 @@ internal sealed record TestRestore(long Id, string[] Mode, byte[] Records, param
     /// <summary>Returns the restore that replaces everything, users included, with a backup of a state.</summary>
     public static TestRestore Of(KeyValueState state) => new(
         1, ["REPLACE"], RecordsOf(state),
-        state.Users is { } users ? ["USERS", TestLog.Text(UserArgument.Encode(users, Rules.Current))] : []);
+        state.Users is { } users ? ["USERS", TestLog.Text(UserArgument.Encode(users, Features.Current))] : []);
 
     /// <summary>Returns the records for a backup of a state, followed by commands as an append-only file has them.</summary>
     public static byte[] RecordsOf(

@@ -3,12 +3,12 @@ using AkkaKv.Lua;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The behaviour of the replicated state machine at one <see cref="FeatureLevel"/> (rule R22). Code asks for a rule by its name, and does
-/// not compare levels. The rules of a released level never change.
+/// The behaviour of the replicated state machine at one <see cref="FeatureLevel"/> (rule R22). Code asks for a feature by name, and does
+/// not compare levels. The features of a released level never change.
 /// </summary>
-internal sealed record Rules
+internal sealed record Features
 {
-    public static readonly Rules V1 = new()
+    public static readonly Features V1 = new()
     {
         Level = FeatureLevel.Initial,
         ScriptPrices = LuaPrices.Flat,
@@ -17,9 +17,9 @@ internal sealed record Rules
         UsesLegacyErrors = true,
     };
 
-    public static readonly Rules V2 = V1 with { Level = FeatureLevel.V2, ScriptPrices = LuaPrices.ByTime };
+    public static readonly Features V2 = V1 with { Level = FeatureLevel.V2, ScriptPrices = LuaPrices.ByTime };
 
-    public static readonly Rules V3 = V2 with
+    public static readonly Features V3 = V2 with
     {
         Level = FeatureLevel.V3,
         ValueBytesMax = Limits.UploadedValueBytesMax,
@@ -34,7 +34,7 @@ internal sealed record Rules
         ReadsNewDumpEncodings = true,
     };
 
-    public static readonly Rules V4 = V3 with
+    public static readonly Features V4 = V3 with
     {
         Level = FeatureLevel.V4,
         ScriptBytesMax = Limits.CommandMemoryBytesMax / Limits.MemoryPerToken,
@@ -42,9 +42,9 @@ internal sealed record Rules
         HasConfigurableLimits = true,
     };
 
-    public static readonly Rules V5 = V4 with { Level = FeatureLevel.V5, HasShards = true };
+    public static readonly Features V5 = V4 with { Level = FeatureLevel.V5, HasShards = true };
 
-    public static readonly Rules V6 = V5 with
+    public static readonly Features V6 = V5 with
     {
         Level = FeatureLevel.V6,
         ScriptPrices = LuaPrices.ByTimeWithPatterns,
@@ -72,7 +72,7 @@ internal sealed record Rules
         UsesLegacyErrors = false,
     };
 
-    public static readonly Rules V7 = V6 with
+    public static readonly Features V7 = V6 with
     {
         Level = FeatureLevel.V7,
         CountsWholeIndexes = true,
@@ -81,12 +81,12 @@ internal sealed record Rules
         KeepsPackedFloats = true,
     };
 
-    /// <summary>The rules of the highest level that this build supports.</summary>
-    public static readonly Rules Current = V7;
+    /// <summary>The features of the highest level that this build supports.</summary>
+    public static readonly Features Current = V7;
 
-    private static readonly Rules[] ByLevel = [V1, V2, V3, V4, V5, V6, V7];
+    private static readonly Features[] ByLevel = [V1, V2, V3, V4, V5, V6, V7];
 
-    private Rules()
+    private Features()
     {
     }
 
@@ -228,7 +228,7 @@ internal sealed record Rules
     public bool UsesLegacyErrors { get; private init; }
 
     /// <summary>
-    /// Returns the rules of a level. A level above this build's, which another server may report, has at least the current rules.
+    /// Returns the features of a level. A level above this build's, which another server may report, has at least the current ones.
     /// </summary>
-    public static Rules At(int level) => level > ByLevel.Length ? Current with { Level = level } : ByLevel[Math.Max(level, 1) - 1];
+    public static Features At(int level) => level > ByLevel.Length ? Current with { Level = level } : ByLevel[Math.Max(level, 1) - 1];
 }
