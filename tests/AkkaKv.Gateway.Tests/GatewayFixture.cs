@@ -25,18 +25,19 @@ internal sealed class GatewayFixture : IDisposable
     private readonly CertificateFolder? _certificates;
 
     /// <param name="change">Overrides the default settings.</param>
-    /// <param name="certificates">The certificate authority, which enables TLS. If null, <see cref="IsSecure"/> decides.</param>
+    /// <param name="certificates">A certificate authority of the test's own, which enables TLS.</param>
     /// <param name="level">The feature level of the cluster.</param>
     /// <param name="startsAs">The mode of a server that has not caught up; null for one that is ready.</param>
+    /// <param name="usesTls">Enables TLS with the shared certificates.</param>
     public GatewayFixture(
         Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current,
-        StoreMode? startsAs = null)
+        StoreMode? startsAs = null, bool usesTls = false)
     {
         (Replica.Level, Replica.IsReady, Replica.Mode) = (level, startsAs is null, startsAs ?? StoreMode.Voter);
         ServerCertificate? certificate = null;
         if (certificates is not null)
             (_certificates, certificate) = (certificates, IssueServerCertificate(certificates));
-        else if (IsSecure)
+        else if (usesTls)
             (_certificates, certificate) = SharedCertificates.Value;
         var settings = new GatewaySettings
         {
@@ -61,9 +62,6 @@ internal sealed class GatewayFixture : IDisposable
         .. Enumerable.Range(1, count)
             .Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379) { Ordinal = new ReplicaId((byte)(id - 1)) }),
     ];
-
-    /// <summary>Whether all clients use TLS. These tests are built twice, with and without it.</summary>
-    public static bool IsSecure { get; } = typeof(GatewayFixture).Assembly.GetName().Name == "AkkaKv.Gateway.Tls.Tests";
 
     public FakeReplica Replica { get; } = new();
 

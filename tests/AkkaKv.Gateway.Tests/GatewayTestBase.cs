@@ -1,9 +1,11 @@
 namespace AkkaKv.Gateway.Tests;
 
 /// <summary>The base class of tests that each get a gateway of their own.</summary>
-public abstract class GatewayTestBase : IDisposable
+public abstract class GatewayTestBase : TransportTestBase, IDisposable
 {
-    private protected GatewayFixture Fixture { get; } = new();
+    protected GatewayTestBase() => Fixture = Open();
+
+    private protected GatewayFixture Fixture { get; }
 
     public void Dispose()
     {

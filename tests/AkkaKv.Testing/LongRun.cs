@@ -3,7 +3,6 @@ namespace AkkaKv.Testing;
 /// <summary>The long run of <c>dotnet test</c>, which adds repetition that is too slow for every change.</summary>
 internal static class LongRun
 {
-    /// <summary>AkkaKv.Gateway.Tls.Tests.csproj reads this variable too.</summary>
     private const string Variable = "AKKAKV_TEST_LONG";
 
     public static bool IsOn { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable));

@@ -3,8 +3,7 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests blocking commands on lists and sorted sets.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
-public sealed class BlockingCommandTests : GatewayTestBase
+public class BlockingCommandTests : GatewayTestBase
 {
     private readonly RawClient _other;
 
@@ -30,7 +29,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
     [InlineData("BLMOVE l m LEFT RIGHT 0", "a")]
     [InlineData("BRPOPLPUSH l m 0", "a")]
     [InlineData("BLMPOP 0 1 l LEFT COUNT 9", "[l, [a]]")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Blocked_client_receives_a_pushed_element_and_continues(string command, string reply)
     {
         var waiter = SendAndBlock(command + "\r\nPING");
@@ -107,7 +105,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Disconnected_client_consumes_no_element()
     {
         var gone = SendAndBlock("BLPOP l 0");
@@ -122,7 +119,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
     [InlineData("BLPOP l 0.01")]
     [InlineData("BLMOVE l m LEFT LEFT 0.01")]
     [InlineData("BLMPOP 0.01 1 l LEFT")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Timeout_returns_null(string command)
     {
         _other.Send($"{command}\r\nHELLO 3\r\n");
@@ -184,7 +180,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
     [InlineData("BLPOP l 0", "[l, b]")]
     [InlineData("BLPOP l 0.9", "nil")]
     [InlineData("WAIT 2 900", "1")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Messages_and_invalidations_reach_a_blocked_client(string command, string reply)
     {
         var waiter = Fixture.Connect();
@@ -208,7 +203,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
 
     /// <summary>The stalled client's socket is full, so the element could not be delivered to it either.</summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_that_does_not_read_does_not_delay_other_blocked_clients()
     {
         const int Messages = 16;
@@ -234,7 +228,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
     /// The script delays its push by a few milliseconds. Both clients usually arrive in that time, before any notification is sent.
     /// </summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void In_flight_element_goes_to_the_next_client_when_the_first_disconnects()
     {
         var second = Fixture.Connect();
@@ -254,7 +247,6 @@ public sealed class BlockingCommandTests : GatewayTestBase
 
     /// <summary>A change is checked only against the key that changed, not against every key that the client waits for.</summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_blocked_on_many_keys_does_not_slow_down_writes()
     {
         const int Keys = 10_000;

@@ -8,7 +8,6 @@ using AkkaKv.Gateway.Tests.Routing;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests blocking reads of streams.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class BlockingStreamReadTests : GatewayTestBase
 {
     private readonly RawClient _other;
@@ -35,7 +34,6 @@ public sealed class BlockingStreamReadTests : GatewayTestBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Xadd_wakes_all_readers_of_the_stream(bool hasLease)
     {
         _other.Run("XADD s 1-1 a 1 => 1-1", "XADD t 7-0 a 1 => 7-0");
@@ -110,7 +108,6 @@ public sealed class BlockingStreamReadTests : GatewayTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Disconnected_consumer_takes_no_entry()
     {
         _other.Run("XGROUP CREATE s g $ MKSTREAM => OK");
@@ -149,7 +146,6 @@ public sealed class BlockingStreamReadTests : GatewayTestBase
 
     /// <summary>Only a few large reads run at a time. A blocked client that finds nothing must release its permit.</summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_blocked_on_a_large_stream_does_not_block_other_large_reads()
     {
         for (var i = 1; i <= 3; i++)

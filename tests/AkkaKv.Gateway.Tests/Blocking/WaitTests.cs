@@ -5,7 +5,6 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests that WAIT and WAITAOF report only confirmed replicas, and do not block other clients.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class WaitTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(settings => settings with { Threads = 1 });
@@ -28,7 +27,6 @@ public sealed class WaitTests : IDisposable
     [InlineData("WAIT 2 0", "2")]
     [InlineData("WAIT 2 9223372036854775807", "2")]
     [InlineData("WAITAOF 1 2 0", "[1, 2]")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Wait_returns_once_replicas_have_the_preceding_writes(string wait, string reply)
     {
         _fixture.Replica.Peers = Peers(lag: 0);
@@ -45,7 +43,6 @@ public sealed class WaitTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Disconnect_ends_the_wait()
     {
         _client.Send("SET a 1\r\nWAIT 2 0\r\n");

@@ -30,13 +30,14 @@ public sealed class ClusterCommandsTests : IDisposable
     }
 
     [Theory]
-    [InlineData(2, "*4", "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\nkv1\r\n:6379\r\n$40\r\nID\r\n*0\r\n")]
-    [InlineData(3, "%2", "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\nkv1\r\n:6379\r\n$40\r\nID\r\n%0\r\n")]
-    public void Topology_has_the_types_of_the_protocol_version(int protocol, string shardHeader, string slots)
+    [InlineData(2, false, "*4", "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\nkv1\r\n:6379\r\n$40\r\nID\r\n*0\r\n")]
+    [InlineData(3, false, "%2", "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\nkv1\r\n:6379\r\n$40\r\nID\r\n%0\r\n")]
+    [InlineData(3, true, "%2", "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\nkv1\r\n:6379\r\n$40\r\nID\r\n%0\r\n")]
+    public void Topology_has_the_types_of_the_protocol_version(int protocol, bool usesTls, string shardHeader, string slots)
     {
-        var client = Start("L--");
+        var client = Start("L--", usesTls: usesTls);
         client.Do("HELLO", $"{protocol}");
-        var tls = GatewayFixture.IsSecure ? "tls-port, 6379, " : "";
+        var tls = usesTls ? "tls-port, 6379, " : "";
 
         Assert.StartsWith(
             $"[[slots, [0, 16383], nodes, [[id, {Id(1)}, port, 6379, {tls}ip, kv1, endpoint, kv1, role, master, replication-offset, 1, "
@@ -145,9 +146,9 @@ public sealed class ClusterCommandsTests : IDisposable
     }
 
     /// <param name="servers">The leader's report, as in <see cref="SentinelPolicyTests"/>.</param>
-    private RawClient Start(string servers, int level = FeatureLevel.Current, bool isClusterMode = true)
+    private RawClient Start(string servers, int level = FeatureLevel.Current, bool isClusterMode = true, bool usesTls = false)
     {
-        _fixture = new GatewayFixture(settings => settings with { RedisCluster = isClusterMode }, level: level);
+        _fixture = new GatewayFixture(settings => settings with { RedisCluster = isClusterMode }, level: level, usesTls: usesTls);
         var (replica, status) = (_fixture.Replica, SentinelPolicyTests.StatusOf(servers));
         (replica.IsReady, replica.Leader, replica.Peers) = (status.Ready, status.Leader, status.Peers);
         Assert.True(SpinWait.SpinUntil(() => replica.State.Level == level, RawClient.Timeout));

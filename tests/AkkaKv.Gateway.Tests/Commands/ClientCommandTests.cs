@@ -3,11 +3,9 @@ using System.Diagnostics;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests the CLIENT subcommands that describe, kill and pause connections.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ClientCommandTests : ClientTestBase
 {
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_list_describes_the_state_of_a_connection()
     {
         var other = Fixture.Connect();
@@ -42,7 +40,6 @@ public sealed class ClientCommandTests : ClientTestBase
     [InlineData("MAXAGE 1000", "")]
     [InlineData("IDLE 0 DB 0 IP 127.0.0.1", "1 2 3")]
     [InlineData("FLAGS P", "3")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_list_applies_filters(string filters, string ids)
     {
         Fixture.Connect().Do("CLIENT", "SETNAME", "two");
@@ -74,7 +71,6 @@ public sealed class ClientCommandTests : ClientTestBase
         Assert.Equal("-" + error, Client.Do(command.Split(' ')));
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_kill_disconnects_matching_clients()
     {
         var (named, subscriber, third) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
@@ -96,7 +92,6 @@ public sealed class ClientCommandTests : ClientTestBase
     [InlineData("BLPOP l 0", "[l, x]")]
     [InlineData("PUBLISH c m", "0")]
     [InlineData("PFCOUNT h", "0")]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Reads_continue_while_writes_are_paused(string write, string reply)
     {
         var writer = Fixture.Connect();

@@ -5,7 +5,6 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests CONFIG SET of the parameters that apply to the whole cluster.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ClusterConfigTests
 {
     private const string Failed = "-ERR CONFIG SET failed (possibly related to argument ";

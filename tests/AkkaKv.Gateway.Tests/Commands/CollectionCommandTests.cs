@@ -1,7 +1,6 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests the replies of hash, set, list, sorted set and geo commands in RESP2 and RESP3.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class CollectionCommandTests : ClientTestBase
 {
     [Theory]

@@ -2,7 +2,6 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Commands;
 
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class CommandTests : ClientTestBase
 {
     private void Run(params string[] lines) => Client.Run(lines);
@@ -220,7 +219,6 @@ public sealed class CommandTests : ClientTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void The_handshakes_of_known_clients_succeed()
     {
         Run(
@@ -268,7 +266,6 @@ public sealed class CommandTests : ClientTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Subscription_confirmations_are_sent_when_replies_are_off()
     {
         Client.Send("CLIENT REPLY OFF\r\nSUBSCRIBE news\r\nPING\r\nUNSUBSCRIBE\r\nPING\r\nSUBSCRIBE\r\nCLIENT REPLY ON\r\n");
@@ -341,7 +338,6 @@ public sealed class CommandTests : ClientTestBase
         "BZMPOP 1 1 z MIN COUNT 2 => [z, [[b, 2], [c, 3]]]");
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Commands_that_are_seldom_used_work() => Run(
         "SET s Hello => OK",
         "SUBSTR s 1 2 => el",
@@ -371,7 +367,6 @@ public sealed class CommandTests : ClientTestBase
         "CONFIG RESETSTAT => OK");
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Quit_replies_and_closes_the_connection()
     {
         Client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");

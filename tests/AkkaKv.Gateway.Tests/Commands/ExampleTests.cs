@@ -10,7 +10,6 @@ namespace AkkaKv.Gateway.Tests.Commands;
 /// Runs an example of every command. The files in <c>Examples</c> use the format of redis-cli: a command follows <c>&gt;</c>, its reply is
 /// below it, and <c>…</c> matches text that varies. Each example starts with a new connection and no data.
 /// </summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ExampleTests
 {
     internal static readonly (string Command, string[] Lines)[] Examples =

@@ -3,7 +3,6 @@ using AkkaKv.Gateway.Commands.Introspection;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests what COMMAND reports about keys, subcommands and arguments.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class IntrospectionTests : ClientTestBase
 {
     /// <summary>The expected replies are those of Redis 8.8.</summary>

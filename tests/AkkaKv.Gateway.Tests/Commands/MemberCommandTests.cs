@@ -4,7 +4,6 @@ using AkkaKv.Gateway.Members;
 
 namespace AkkaKv.Gateway.Tests.Commands;
 
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class MemberCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(static settings => settings with

@@ -1,6 +1,5 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class MemoryCommandTests
 {
     [Fact]

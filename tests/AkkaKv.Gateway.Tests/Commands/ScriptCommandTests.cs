@@ -5,7 +5,6 @@ using AkkaKv.Gateway.Commands;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests scripts and functions through the gateway.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ScriptCommandTests : ClientTestBase
 {
     [Fact]

@@ -5,7 +5,6 @@ using AkkaKv.Core.Access;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Scripts see the configured permissions of their user and the subscribers of their client's server.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ScriptContextTests
 {
     private const string Call = "return redis.call(unpack(ARGV))";
@@ -49,7 +48,6 @@ public sealed class ScriptContextTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Publish_in_a_script_returns_the_subscriber_count()
     {
         using var fixture = new GatewayFixture();
@@ -67,7 +65,6 @@ public sealed class ScriptContextTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void A_queued_script_counts_the_subscribers_at_exec()
     {
         using var fixture = new GatewayFixture();
@@ -81,7 +78,6 @@ public sealed class ScriptContextTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Subscribers_of_other_channels_add_nothing_to_the_log()
     {
         using var fixture = new GatewayFixture();
@@ -93,7 +89,6 @@ public sealed class ScriptContextTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Below_level_3_the_log_has_the_released_format()
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = UsersWith("joe") }, level: FeatureLevel.V2);

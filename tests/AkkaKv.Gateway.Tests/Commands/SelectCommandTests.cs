@@ -1,7 +1,6 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests SELECT and the commands that depend on the selected database.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class SelectCommandTests : ClientTestBase
 {
     [Theory]

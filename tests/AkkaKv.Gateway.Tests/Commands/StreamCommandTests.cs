@@ -1,7 +1,6 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests stream replies through the gateway. The core tests cover the semantics of the commands.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class StreamCommandTests : ClientTestBase
 {
     /// <summary>The XREAD reply is an array of pairs in RESP2 and a map in RESP3, whether it is read locally or through the log.</summary>

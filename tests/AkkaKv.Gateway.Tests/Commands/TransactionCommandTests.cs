@@ -3,7 +3,6 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests that MULTI, EXEC, DISCARD, WATCH and UNWATCH behave as in Redis.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class TransactionCommandTests : ClientTestBase
 {
     [Fact]
@@ -119,7 +118,6 @@ public sealed class TransactionCommandTests : ClientTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Many_transactions_sent_at_once_are_one_submission()
     {
         Fixture.Replica.Gate.Reset();
@@ -133,7 +131,6 @@ public sealed class TransactionCommandTests : ClientTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Connection_commands_keep_their_position_in_the_exec_reply()
     {
         Client.Run(
@@ -198,7 +195,6 @@ public sealed class TransactionCommandTests : ClientTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Queued_commands_use_bounded_memory()
     {
         using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 28 * 1024 * 1024 });

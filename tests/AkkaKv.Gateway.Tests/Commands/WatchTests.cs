@@ -3,7 +3,6 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>WATCH aborts a transaction in the same cases as in Redis 8.8.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class WatchTests : GatewayTestBase
 {
     /// <summary>The commands before and after <c>WATCH k</c>, and whether EXEC aborts.</summary>

@@ -5,7 +5,7 @@ namespace AkkaKv.Gateway.Tests.Connections;
 /// <summary>These tests run alone, because other tests would take buffers from the process-wide pool.</summary>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 [Collection(nameof(AllocationTests))]
-public sealed class AllocationTests
+public class AllocationTests : TransportTestBase
 {
     /// <summary>
     /// Covers the whole path between the sockets: parser, command table, lookup, reply writer and the event loop's waits.
@@ -15,7 +15,7 @@ public sealed class AllocationTests
     {
         const int Rounds = 200;
         const int Depth = 64;
-        using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
+        using var fixture = Open(settings => settings with { Threads = 1 });
         var client = fixture.Connect();
         var value = new string('v', 100);
         Assert.Equal("OK", client.Do("SET", "present", value));

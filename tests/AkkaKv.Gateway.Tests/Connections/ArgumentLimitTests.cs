@@ -4,7 +4,6 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that the settings limit the number of arguments, and that the errors name them.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ArgumentLimitTests
 {
     private static readonly string[] Keys = [.. Enumerable.Range(0, 40_000).Select(static i => $"k{i}")];

@@ -9,7 +9,6 @@ using AkkaKv.Gateway.PubSub;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Commands and logins at a server that has restarted, and does not know the current level, users and settings yet.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class CatchUpTests
 {
     [Theory]

@@ -4,11 +4,8 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
-public class ClientConnectionTests
+public class ClientConnectionTests : TransportTestBase
 {
-    /// <summary>Opens a gateway with the transport under test.</summary>
-    private protected virtual GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) => new(change);
-
     [Fact]
     public void Replies_keep_the_order_of_requests_and_a_read_sees_the_writes_before_it()
     {

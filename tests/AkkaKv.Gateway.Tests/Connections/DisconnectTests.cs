@@ -3,15 +3,15 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that no resources leak, however and whenever a client disconnects.</summary>
-public sealed class DisconnectTests
+public class DisconnectTests : TransportTestBase
 {
     /// <summary>The number of connections to open and close.</summary>
-    private static int ConnectionCount => GatewayFixture.IsSecure ? LongRun.Count(120, 1000) : 3000;
+    private int ConnectionCount => UsesTls ? LongRun.Count(120, 1000) : 3000;
 
     [Fact]
     public void Half_closed_client_receives_all_its_replies()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         fixture.Replica.Gate.Reset();
         var client = fixture.Connect();
         client.Send("SET a 1\r\nGET a\r\nINCR a\r\nMGET a b\r\n");
@@ -25,7 +25,7 @@ public sealed class DisconnectTests
     [Fact]
     public void Half_closed_client_receives_replies_larger_than_the_socket_buffer()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 1_000_000)));
         client.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 20)) + "PING\r\n");
@@ -39,7 +39,7 @@ public sealed class DisconnectTests
     [Fact]
     public void A_reset_ends_a_session_that_waits_for_input()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         for (var i = 0; i < 20; i++)
         {
             var client = fixture.Connect();
@@ -54,7 +54,7 @@ public sealed class DisconnectTests
     [Fact]
     public void A_reset_ends_a_session_that_waits_for_the_replica_at_once()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         fixture.Replica.Gate.Reset();
         for (var i = 0; i < 20; i++)
         {
@@ -73,7 +73,7 @@ public sealed class DisconnectTests
     [Fact]
     public void A_reset_ends_a_session_with_unread_replies()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 1_000_000)));
         client.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 50)));
@@ -85,7 +85,7 @@ public sealed class DisconnectTests
     [Fact]
     public void Thousands_of_connections_leak_no_file_descriptors()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Threads = 2 });
+        using var fixture = Open(settings => settings with { Threads = 2 });
         for (var i = 0; i < 100; i++)
             ConnectAndDisconnect(fixture, i);
         WaitUntilAlone(fixture);

@@ -4,12 +4,12 @@ using Akka.Actor;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests graceful shutdown: every executed command gets its reply, and no client is left waiting.</summary>
-public sealed class DrainingTests
+public class DrainingTests : TransportTestBase
 {
     [Fact]
     public async Task Draining_completes_in_flight_requests_and_closes_every_connection()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var idle = fixture.Connect();
         Assert.Equal("PONG", idle.Do("PING"));
         fixture.Replica.Gate.Reset();
@@ -28,7 +28,7 @@ public sealed class DrainingTests
     [Fact]
     public async Task Draining_finishes_a_request_of_which_only_a_part_has_arrived()
     {
-        using var fixture = new GatewayFixture(settings => settings with { DrainGrace = RawClient.Timeout });
+        using var fixture = Open(settings => settings with { DrainGrace = RawClient.Timeout });
         var client = fixture.Connect();
         Assert.Equal("PONG", client.Do("PING"));
         client.Send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$4\r\nha");
@@ -46,7 +46,7 @@ public sealed class DrainingTests
     [Fact]
     public async Task Draining_resets_no_busy_connection_and_replies_to_every_executed_command()
     {
-        using var fixture = new GatewayFixture(settings => settings with { LingerTimeout = RawClient.Timeout });
+        using var fixture = Open(settings => settings with { LingerTimeout = RawClient.Timeout });
         var busy = new CountdownEvent(24);
         var clients = Enumerable.Range(0, busy.InitialCount).Select(number => Task.Factory.StartNew(
             () => IncrementUntilClosed(fixture, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();
@@ -81,7 +81,7 @@ public sealed class DrainingTests
     [Fact]
     public async Task Draining_without_a_leader_fails_pending_requests_immediately()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         fixture.Replica.Leader = null;
         fixture.Replica.Gate.Reset();
         var busy = fixture.Connect();

@@ -3,14 +3,14 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that large requests and replies use bounded memory, and that expensive reads are queued.</summary>
-public sealed class LargeReplyTests
+public class LargeReplyTests : TransportTestBase
 {
     private static readonly int ConcurrencyMax = Math.Max(1, Environment.ProcessorCount / 2);
 
     [Fact]
     public void Key_scans_are_queued_and_do_not_block_other_commands()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
+        using var fixture = Open(settings => settings with { Threads = 1 });
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "k", "0"));
         fixture.Replica.HoldReads();
@@ -46,7 +46,7 @@ public sealed class LargeReplyTests
     public void Incomplete_requests_use_bounded_total_memory_and_other_clients_are_served()
     {
         const int Megabytes = 64;
-        using var fixture = new GatewayFixture(settings => settings with
+        using var fixture = Open(settings => settings with
         {
             ClientBytesMax = Megabytes * 1024 * 1024,
             StallTime = TimeSpan.FromMilliseconds(50),
@@ -76,7 +76,7 @@ public sealed class LargeReplyTests
     [InlineData("HELLO", "3", "SETNAME")]
     public void Oversized_client_names_are_rejected(params string[] command)
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         Assert.StartsWith(
             "-ERR client names and attributes cannot be longer", client.Do([.. command, new string('x', 1_000_000)]),
@@ -92,14 +92,14 @@ public sealed class LargeReplyTests
     [InlineData("EXPIRE", "k", "1")]
     public void Errors_truncate_large_arguments(params string[] command)
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         Assert.InRange(fixture.Connect().Do([.. command, new string('x', 1_000_000)]).Length, 10, 2_000);
     }
 
     [Fact]
     public void Large_transaction_results_arrive_complete_and_in_order()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         var value = string.Concat(Enumerable.Range(0, 300_000).Select(i => $"{i:0000000}"));
         client.Send("MULTI\r\nSELECT 1\r\n");

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that multi-megabyte writes are queued rather than rejected, and that they do not delay other clients.</summary>
-public sealed class LargeWriteTests
+public class LargeWriteTests : TransportTestBase
 {
     private const int Writers = 12;
 
@@ -13,7 +13,7 @@ public sealed class LargeWriteTests
     [Fact]
     public void Other_clients_are_served_while_large_writes_wait_and_all_complete()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
+        using var fixture = Open(settings => settings with { Threads = 1 });
         using var held = fixture.Replica.LargeSubmissions = [];
         var writers = Enumerable.Range(0, Writers).Select(_ => fixture.Connect()).ToArray();
         foreach (var writer in writers)
@@ -33,7 +33,7 @@ public sealed class LargeWriteTests
     [Fact]
     public void Clients_with_large_writes_in_flight_can_be_killed()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         using var held = fixture.Replica.LargeSubmissions = [];
         for (var i = 0; i < Writers; i++)
             fixture.Connect().Send(Set);
@@ -52,7 +52,7 @@ public sealed class LargeWriteTests
     [InlineData("MULTI", "SET # v", "ERR key")]
     public void Large_command_that_does_not_reach_the_log_gets_its_reply(string before, string command, string reply)
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         if (before.Length > 0)
             Assert.Equal("OK", client.Do(before));
@@ -62,7 +62,7 @@ public sealed class LargeWriteTests
     [Fact]
     public void Long_and_short_commands_keep_their_order_in_pipelines_and_transactions()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         var both = $"APPEND k a\r\n{Set}APPEND k b\r\n{Set}APPEND k cc\r\n";
         var replies = $"+OK\r\n:{Value.Length + 1}\r\n+OK\r\n:{Value.Length + 2}\r\n";

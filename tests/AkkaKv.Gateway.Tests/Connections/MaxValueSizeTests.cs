@@ -4,12 +4,12 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that any value that can be stored can be read back, up to the largest configurable size.</summary>
-public sealed class MaxValueSizeTests
+public class MaxValueSizeTests : TransportTestBase
 {
     [Fact]
     public void The_longest_value_fits_into_a_reply()
     {
-        using var fixture = new GatewayFixture(settings => settings with { ValueBytesMax = Limits.ValueBytesMax });
+        using var fixture = Open(settings => settings with { ValueBytesMax = Limits.ValueBytesMax });
         var client = fixture.Connect();
         var header = string.Create(CultureInfo.InvariantCulture, $"${Limits.ValueBytesMax}\r\n");
         client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n{header}");
@@ -25,7 +25,7 @@ public sealed class MaxValueSizeTests
     public void Small_pipeline_with_large_replies_is_executed_in_several_submissions()
     {
         const int Times = 300;
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         var value = new string('v', 1024 * 1024);
         Assert.Equal("OK", client.Do("SET", "k", value));

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Pipelined writes that have already arrived share a log entry, whatever the size of their values.</summary>
-public sealed class PipelineBatchingTests
+public class PipelineBatchingTests : TransportTestBase
 {
     [Theory]
     [InlineData(100, 400)]
@@ -12,7 +12,7 @@ public sealed class PipelineBatchingTests
     [InlineData(16_000, 3)]
     public void Writes_that_wait_in_the_socket_are_one_submission(int valueBytes, int count)
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         client.Run("PING => PONG");
 
@@ -28,7 +28,7 @@ public sealed class PipelineBatchingTests
     [Fact]
     public void A_long_pipeline_of_small_values_is_not_throttled_as_a_long_request()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         client.Send(Pipeline(3000, 1000));
         client.Expect(string.Concat(Enumerable.Repeat("+OK\r\n", 1000)));
@@ -39,7 +39,7 @@ public sealed class PipelineBatchingTests
     [Fact]
     public void A_write_is_answered_while_the_next_request_is_incomplete()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         client.Send("SET a 1\r\nSET b");
         client.Expect("+OK\r\n");

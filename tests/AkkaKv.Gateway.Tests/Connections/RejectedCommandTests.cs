@@ -3,7 +3,6 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests the errors that clients receive when the replica rejects a command.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class RejectedCommandTests
 {
     [Theory]

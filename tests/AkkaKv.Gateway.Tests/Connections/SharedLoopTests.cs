@@ -10,11 +10,13 @@ public sealed class SharedLoopTests
 {
     private static readonly int KeysScanned = LongRun.Count(25, 100);
 
-    [Fact]
-    public void Sessions_that_get_replies_simultaneously_all_continue()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Sessions_that_get_replies_simultaneously_all_continue(bool usesTls)
     {
-        using var fixture = OnOneThread();
-        var clients = Enumerable.Range(0, GatewayFixture.IsSecure ? LongRun.Count(80, 300) : 300).Select(_ => fixture.Connect()).ToArray();
+        using var fixture = OnOneThread(usesTls);
+        var clients = Enumerable.Range(0, usesTls ? LongRun.Count(80, 300) : 300).Select(_ => fixture.Connect()).ToArray();
         for (var round = 0; round < 5; round++)
         {
             fixture.Replica.Gate.Reset();
@@ -29,8 +31,10 @@ public sealed class SharedLoopTests
     }
 
     /// <summary>The thread is blocked while the clients send, so it finds all their requests in one iteration.</summary>
-    [Fact]
-    public void Clients_served_in_one_batch_each_get_their_own_replies()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Clients_served_in_one_batch_each_get_their_own_replies(bool usesTls)
     {
         var value = new string('v', 20_000);
         (string Request, Action<RawClient> Then)[] kinds =
@@ -45,7 +49,7 @@ public sealed class SharedLoopTests
             ("GET short\r\nBLPOP none 0\r\n", client => client.Expect("$1\r\nv\r\n")),
             ("GET short\r\n", _ => { }), // This client has disconnected by then.
         ];
-        using var fixture = OnOneThread();
+        using var fixture = OnOneThread(usesTls);
         var first = fixture.Connect();
         first.Do("MSET", "short", "v", "long", value);
         first.Do("HSET", "h", "f", "v");
@@ -76,10 +80,12 @@ public sealed class SharedLoopTests
         }
     }
 
-    [Fact]
-    public void Client_that_does_not_read_does_not_block_others()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Client_that_does_not_read_does_not_block_others(bool usesTls)
     {
-        using var fixture = OnOneThread();
+        using var fixture = OnOneThread(usesTls);
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "a", new string('v', 1_000_000)));
         var stalled = fixture.Connect();
@@ -91,10 +97,12 @@ public sealed class SharedLoopTests
             Assert.Equal(1_000_000, stalled.Read().Bytes.Length);
     }
 
-    [Fact]
-    public async Task Client_that_sends_continuously_does_not_starve_others()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_that_sends_continuously_does_not_starve_others(bool usesTls)
     {
-        using var fixture = OnOneThread();
+        using var fixture = OnOneThread(usesTls);
         var greedy = fixture.Connect();
         var requests = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET none\r\n", 10_000)));
         using var stop = new CancellationTokenSource();
@@ -136,7 +144,6 @@ public sealed class SharedLoopTests
     [InlineData("KEYS *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", false)]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Key_scan_does_not_block_others(string command, bool hasLease)
     {
         using var fixture = OnOneThread();
@@ -157,7 +164,6 @@ public sealed class SharedLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Large_hash_read_does_not_block_others(bool hasLease)
     {
         const int Fields = 200_000;
@@ -176,7 +182,6 @@ public sealed class SharedLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Expensive_read_of_a_small_set_does_not_block_others(bool hasLease)
     {
         using var fixture = OnOneThread();
@@ -228,7 +233,7 @@ public sealed class SharedLoopTests
         }
     }
 
-    private static GatewayFixture OnOneThread() => new(settings => settings with { Threads = 1 });
+    private static GatewayFixture OnOneThread(bool usesTls = false) => new(settings => settings with { Threads = 1 }, usesTls: usesTls);
 
     private static void WaitUntilAlone(RawClient client) =>
         Assert.True(SpinWait.SpinUntil(() => client.Do("CLIENT", "LIST").Count(character => character == '\n') == 1, RawClient.Timeout));

@@ -6,7 +6,7 @@ using AkkaKv.Gateway.Tests.Routing;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that memory, not time, limits the clients that read slowly or pause, and that they cannot starve the others.</summary>
-public sealed class SlowClientTests
+public class SlowClientTests : TransportTestBase
 {
     private const int MiB = 1024 * 1024;
     private const string Parameter = "client-output-buffer-limit";
@@ -15,7 +15,7 @@ public sealed class SlowClientTests
     [Fact]
     public void Only_unauthenticated_clients_have_a_deadline()
     {
-        using var fixture = new GatewayFixture(static settings => settings with
+        using var fixture = Open(static settings => settings with
         {
             UnauthenticatedDeadline = TimeSpan.FromMilliseconds(100),
             SentinelEndpoint = new IPEndPoint(IPAddress.Loopback, 0),
@@ -38,7 +38,7 @@ public sealed class SlowClientTests
     [Fact]
     public void Limits_are_set_and_reported_as_in_Redis()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var client = fixture.Connect();
         (string Value, string Error)[] invalid =
         [
@@ -63,7 +63,7 @@ public sealed class SlowClientTests
     [InlineData("pubsub 0 1mb 0", "SUBSCRIBE c")]
     public void Client_at_a_limit_of_its_class_is_disconnected(string limit, string command)
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var (stalled, other) = (fixture.Connect(), fixture.Connect());
         other.Run("SETRANGE a 7999999 x => 8000000");
         Assert.Equal("OK", other.Do("CONFIG", "SET", Parameter, limit));
@@ -81,7 +81,7 @@ public sealed class SlowClientTests
     [Fact]
     public void Limits_count_the_bytes_that_a_subscriber_receives()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         using var subscriber = new ProcessorClient(fixture.Context);
         var wireBytes = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n".Length;
         subscriber.Execute(["CONFIG", "SET", Parameter, $"pubsub {(100 * wireBytes) + 1} 0 0"], ["SUBSCRIBE", "c"]);
@@ -122,7 +122,7 @@ public sealed class SlowClientTests
     [Fact]
     public void Quiet_subscriber_is_not_stalled_by_the_arrival_of_a_message()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var charge = new MemoryCharge(fixture.Context.ClientMemory);
         charge.Set(requestBytes: 0, outputBytes: 0, keptBytes: 100);
         charge.OnAwaitingClient(traffic: 50, now: 1_000);
@@ -140,7 +140,7 @@ public sealed class SlowClientTests
     [InlineData(true)]
     public void Subscriber_that_holds_the_most_is_evicted_unless_it_is_exempt(bool isExempt)
     {
-        using var fixture = new GatewayFixture(static settings => settings with { ClientBytesMax = 26 * MiB, Time = new TestClock() });
+        using var fixture = Open(static settings => settings with { ClientBytesMax = 26 * MiB, Time = new TestClock() });
         var (subscriber, reader, other) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
         subscriber.Run($"CLIENT NO-EVICT {(isExempt ? "ON" : "OFF")} => OK", "SUBSCRIBE c => [subscribe, c, 1]");
         other.Run("SETRANGE a 6999999 x => 7000000");
@@ -167,7 +167,7 @@ public sealed class SlowClientTests
     [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3500000\r\n", "", true)]
     public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail, bool isSpared = false)
     {
-        using var fixture = new GatewayFixture(settings => settings with
+        using var fixture = Open(settings => settings with
         {
             ClientBytesMax = 6 * MiB,
             StallTime = TimeSpan.FromMilliseconds(200),
@@ -190,7 +190,7 @@ public sealed class SlowClientTests
     [Fact]
     public void Pipeline_that_needs_the_memory_of_a_stalled_client_gets_it()
     {
-        using var fixture = new GatewayFixture(
+        using var fixture = Open(
             static settings => settings with { ClientBytesMax = 32 * MiB, StallTime = TimeSpan.FromMilliseconds(100) });
         var (stalled, client) = (fixture.Connect(), fixture.Connect());
         stalled.Run("SETRANGE a 7999999 x => 8000000");

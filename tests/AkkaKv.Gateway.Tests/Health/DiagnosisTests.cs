@@ -4,7 +4,6 @@ using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Gateway.Tests.Health;
 
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class DiagnosisTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(settings => settings with

@@ -10,7 +10,6 @@ using AkkaKv.Gateway.Memory;
 namespace AkkaKv.Gateway.Tests.Memory;
 
 /// <summary>Tests that work waits for the memory of clients, and that what cannot fit gets an error and keeps its connection.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ReservationTests : IDisposable
 {
     private const int MiB = 1024 * 1024;
@@ -25,10 +24,12 @@ public sealed class ReservationTests : IDisposable
 
     public void Dispose() => _fixture?.Dispose();
 
-    [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
-    public void Request_that_cannot_fit_is_skipped_between_its_neighbours()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Request_that_cannot_fit_is_skipped_between_its_neighbours(bool usesTls)
     {
+        _fixture = new(static settings => settings with { ClientBytesMax = 5 * MiB }, usesTls: usesTls);
         var client = Fixture.Connect();
         client.Send($"INCR n\r\n{RawClient.Wire("MSET", "a", Value, "b", Value)}INCR n\r\n");
 
@@ -77,7 +78,6 @@ public sealed class ReservationTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait(OverTls.When, OverTls.Always)]
     public async Task Long_request_waits_for_the_reply_to_another_and_shorter_ones_pass_it(bool disconnects)
     {
         var (first, second, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());

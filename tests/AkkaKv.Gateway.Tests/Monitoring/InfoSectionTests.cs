@@ -1,7 +1,6 @@
 namespace AkkaKv.Gateway.Tests.Monitoring;
 
 /// <summary>Clients and exporters find the sections of INFO by the headings that Redis gives them.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class InfoSectionTests
 {
     [Fact]

@@ -3,7 +3,6 @@ using System.Globalization;
 namespace AkkaKv.Gateway.Tests.Monitoring;
 
 /// <summary>Tests the monitoring features: INFO statistics, SLOWLOG, LATENCY and MONITOR.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class MonitoringTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(
@@ -77,7 +76,6 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Slow_commands_are_recorded()
     {
         using var fixture = new GatewayFixture(static settings => settings with { Time = new TestClock() });
@@ -113,7 +111,6 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Monitor_shows_commands_with_passwords_redacted()
     {
         var monitor = _fixture.Connect();
@@ -138,7 +135,6 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Monitor_and_slowlog_hide_ACL_changes()
     {
         _client.Run("CONFIG SET slowlog-log-slower-than 0 => OK", "ACL SETUSER joe on >secret +@admin => OK");
@@ -152,7 +148,6 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Monitor_that_never_reads_is_disconnected()
     {
         var monitor = _fixture.Connect();
@@ -172,7 +167,6 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Monitor_count_is_limited_and_reset_stops_monitoring()
     {
         var monitors = Enumerable.Range(0, 33).Select(_ => _fixture.Connect()).ToList();

@@ -4,7 +4,6 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Notifications;
 
 /// <summary>Tests <c>akkakv:changes</c>, which exposes the log as a stream.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ChangeLogTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();

@@ -19,7 +19,6 @@ public sealed class KeyspaceNotificationTests : GatewayTestBase
     [InlineData("mnocA", "Amnoc")]
     [InlineData("Ez$", "$zE")]
     [InlineData("KEy", null)]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Event_flags_are_parsed_as_in_Redis(string flags, string? shown) => Assert.Equal(shown, NotifiedEvents.Read(flags)?.Text);
 
     [Fact]
@@ -53,7 +52,6 @@ public sealed class KeyspaceNotificationTests : GatewayTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Setting_is_shared_between_servers_and_requested_at_startup()
     {
         Assert.Equal("OK", _writer.Do("CONFIG", "SET", "notify-keyspace-events", "Ex"));

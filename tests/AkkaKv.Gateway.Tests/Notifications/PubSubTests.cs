@@ -44,11 +44,14 @@ public sealed class PubSubTests : GatewayTestBase
         Assert.Equal("[]", publisher.Do("PUBSUB", "CHANNELS"));
     }
 
-    [Fact]
-    public async Task Messages_arrive_in_order_and_never_inside_a_reply()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Messages_arrive_in_order_and_never_inside_a_reply(bool usesTls)
     {
+        using var fixture = new GatewayFixture(usesTls: usesTls);
         const int Messages = 20_000;
-        var (subscriber, publisher) = (Fixture.Connect(), Fixture.Connect());
+        var (subscriber, publisher) = (fixture.Connect(), fixture.Connect());
         subscriber.Do("HELLO", "3");
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         subscriber.Do("MSET", "a", "1", "b", "2");
@@ -77,10 +80,13 @@ public sealed class PubSubTests : GatewayTestBase
         await publishing.WaitAsync(RawClient.Timeout);
     }
 
-    [Fact]
-    public void Subscriber_that_never_reads_is_disconnected_and_others_receive_everything()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Subscriber_that_never_reads_is_disconnected_and_others_receive_everything(bool usesTls)
     {
-        var (stalled, subscriber, publisher) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
+        using var fixture = new GatewayFixture(usesTls: usesTls);
+        var (stalled, subscriber, publisher) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
         Assert.Equal("OK", publisher.Do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 1mb 0 0"));
         Assert.Equal("[subscribe, n, 1]", stalled.Do("SUBSCRIBE", "n"));
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
@@ -97,14 +103,17 @@ public sealed class PubSubTests : GatewayTestBase
         Assert.Equal("PONG", publisher.Do("PING"));
     }
 
-    [Fact]
-    public void Publishing_to_many_subscribers_does_not_block_other_clients()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Publishing_to_many_subscribers_does_not_block_other_clients(bool usesTls)
     {
-        var (publisher, other) = (Fixture.Connect(), Fixture.Connect());
+        using var fixture = new GatewayFixture(usesTls: usesTls);
+        var (publisher, other) = (fixture.Connect(), fixture.Connect());
 
         // Over TLS, the handshakes cost far more than the deliveries.
-        var count = GatewayFixture.IsSecure ? LongRun.Count(80, 1000) : 1000;
-        var subscribers = Enumerable.Range(0, count).Select(_ => Fixture.Connect()).ToList();
+        var count = usesTls ? LongRun.Count(80, 1000) : 1000;
+        var subscribers = Enumerable.Range(0, count).Select(_ => fixture.Connect()).ToList();
         subscribers.ForEach(subscriber => subscriber.Send("SUBSCRIBE n\r\n"));
         subscribers.ForEach(subscriber => subscriber.Read());
         publisher.Send(string.Concat(Enumerable.Repeat("PUBLISH n x\r\n", 20)));
@@ -120,7 +129,6 @@ public sealed class PubSubTests : GatewayTestBase
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Many_subscriptions_do_not_block_others_and_are_removed_on_disconnect()
     {
         const int Channels = 200_000;
@@ -149,7 +157,6 @@ public sealed class PubSubTests : GatewayTestBase
         Assert.Equal(reply, Fixture.Connect().Do([.. command.Split(' '), new string('*', length)]));
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Expensive_patterns_do_not_block_other_clients()
     {
         var (slow, publisher, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());

@@ -221,7 +221,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Broadcast_mode_invalidates_all_keys_with_a_prefix()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "user:", "PREFIX", "order:"));
@@ -234,7 +233,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Optin_and_optout_select_the_tracked_keys()
     {
         Run("SET a 1", "SET b 1");
@@ -262,7 +260,6 @@ public sealed class TrackingTests : IDisposable
     [InlineData("EVAL", false)]
     [InlineData("EVAL_RO", true)]
     [InlineData("EVAL_RO", false)]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Scripts_track_the_keys_they_read_rather_than_the_keys_they_declare(string command, bool hasLease)
     {
         _fixture.Replica.HasLease = hasLease;
@@ -279,7 +276,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Transaction_is_not_invalidated_by_its_own_earlier_write()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));
@@ -290,7 +286,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Script_that_reads_many_keys_invalidates_the_whole_cache()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));
@@ -314,7 +309,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Noloop_skips_own_writes_and_keeps_tracking_the_key()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON", "NOLOOP"));
@@ -359,7 +353,6 @@ public sealed class TrackingTests : IDisposable
         "-ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled")]
     [InlineData("CLIENT GETREDIR", "-1")]
     [InlineData("CLIENT TRACKINGINFO", "[flags, [off], redirect, -1, prefixes, []]")]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Errors_and_defaults_match_Redis(string command, string reply) => Assert.Equal(reply, _writer.Do(command.Split(' ')));
 
     [Fact]
@@ -425,7 +418,6 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Keys_beyond_the_tracking_limit_are_invalidated_and_evicted()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));

@@ -3,11 +3,9 @@ using AkkaKv.Core.Access;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Tests ACL authentication and permissions through the gateway.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class AclCommandTests
 {
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void User_can_run_only_what_its_ACL_allows()
     {
         using var fixture = new GatewayFixture();
@@ -54,7 +52,6 @@ public sealed class AclCommandTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Acl_changes_apply_to_connected_clients()
     {
         using var fixture = new GatewayFixture();
@@ -180,7 +177,6 @@ public sealed class AclCommandTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Unauthenticated_client_is_disconnected_after_login_timeout()
     {
         using var fixture = new GatewayFixture(

@@ -7,7 +7,7 @@ using AkkaKv.Core.Access;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Tests the limits on unauthenticated clients, on connections per address and on buffered input.</summary>
-public sealed class ConnectionLimitTests
+public class ConnectionLimitTests : TransportTestBase
 {
     private static readonly UserList Users = UserList.WithPassword("secret");
 
@@ -16,7 +16,7 @@ public sealed class ConnectionLimitTests
     [InlineData("*2\r\n$4\r\nAUTH\r\n$16385\r\n", "-ERR Protocol error: argument longer than the 16384 bytes allowed\r\n")]
     public void Unauthenticated_client_is_limited_to_small_requests(string wire, string reply)
     {
-        using var fixture = new GatewayFixture(settings => settings with { Users = Users });
+        using var fixture = Open(settings => settings with { Users = Users });
         var unauthenticated = fixture.Connect();
         unauthenticated.Send(wire);
         Assert.Equal(reply, unauthenticated.ReadToEnd());
@@ -36,7 +36,7 @@ public sealed class ConnectionLimitTests
     [InlineData("RESET\r\n", "RESET\r\n", true)]
     public void Activity_does_not_extend_the_login_timeout(string first, string next, bool reads)
     {
-        using var fixture = new GatewayFixture(
+        using var fixture = Open(
             settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
         var unauthenticated = fixture.Connect();
         unauthenticated.Send(first);
@@ -48,7 +48,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task Unauthenticated_client_that_sends_continuously_is_disconnected()
     {
-        using var fixture = new GatewayFixture(
+        using var fixture = Open(
             settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
         var unauthenticated = fixture.Connect();
         var wire = string.Concat(Enumerable.Repeat("GET a\r\n", 10_000));
@@ -64,7 +64,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Unread_replies_of_an_unauthenticated_client_use_little_memory()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Users = Users });
+        using var fixture = Open(settings => settings with { Users = Users });
         var (unauthenticated, admin) = (fixture.Connect(), fixture.Connect());
         Assert.Equal("OK", admin.Do("AUTH", "secret"));
         (unauthenticated.Socket.SendTimeout, unauthenticated.Socket.ReceiveBufferSize) = (300, 4096);
@@ -81,7 +81,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void An_unauthenticated_client_does_not_keep_later_sessions_in_memory()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromHours(1) });
+        using var fixture = Open(settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromHours(1) });
         var unauthenticated = fixture.Connect();
         unauthenticated.Run("RESET => RESET");
         var ended = ConnectAndQuit(fixture);
@@ -101,7 +101,7 @@ public sealed class ConnectionLimitTests
     public void Reset_restarts_the_login_timeout()
     {
         var deadline = TimeSpan.FromSeconds(10);
-        using var fixture = new GatewayFixture(
+        using var fixture = Open(
             settings => settings with { Users = Users, LoginDeadline = deadline, Time = new TestClock() });
         var (client, late) = (fixture.Connect(), fixture.Connect());
         client.Run("AUTH secret => OK");
@@ -123,7 +123,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Unauthenticated_clients_cannot_lock_out_clients_with_a_password()
     {
-        using var fixture = new GatewayFixture(settings => settings with { Users = Users, MaxClients = 10 });
+        using var fixture = Open(settings => settings with { Users = Users, MaxClients = 10 });
         var authenticated = fixture.Connect();
         Assert.Equal("OK", authenticated.Do("AUTH", "secret"));
         for (var i = 0; i < 50; i++)
@@ -137,7 +137,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void One_address_cannot_take_all_connections()
     {
-        using var fixture = new GatewayFixture(settings => settings with { MaxClientsPerAddress = 3 });
+        using var fixture = Open(settings => settings with { MaxClientsPerAddress = 3 });
         for (var i = 0; i < 3; i++)
             Assert.Equal("PONG", fixture.Connect().Do("PING"));
         Assert.Equal("-ERR max number of clients from this address reached\r\n", fixture.Connect().ReadToEnd());
@@ -149,7 +149,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Disconnect_frees_a_connection_for_the_same_address()
     {
-        using var fixture = new GatewayFixture(settings => settings with { MaxClientsPerAddress = 1 });
+        using var fixture = Open(settings => settings with { MaxClientsPerAddress = 1 });
         Assert.True(SpinWait.SpinUntil(
             () =>
             {
@@ -171,7 +171,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Buffers_of_a_large_request_are_released_afterwards()
     {
-        using var fixture = new GatewayFixture();
+        using var fixture = Open();
         var (client, observer) = (fixture.Connect(), fixture.Connect());
         client.Send("*200001\r\n$6\r\nEXISTS\r\n" + string.Concat(Enumerable.Repeat("$1\r\nk\r\n", 200_000)));
         client.Expect(":0\r\n");
@@ -185,7 +185,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Small_incomplete_requests_count_toward_the_total_buffer_limit()
     {
-        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 1024 * 1024 });
+        using var fixture = Open(settings => settings with { ClientBytesMax = 1024 * 1024 });
         var begun = "*2\r\n$4\r\nECHO\r\n$60000\r\n" + new string('x', 50_000);
         var clients = Enumerable.Range(0, 100).Select(_ => fixture.Connect()).ToArray();
         foreach (var client in clients)

@@ -6,7 +6,6 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Tests that a user restricted to a key pattern cannot access other keys with any command.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class KeyPermissionTests : GatewayTestBase
 {
     private const string AllowedKey = "mine:1";

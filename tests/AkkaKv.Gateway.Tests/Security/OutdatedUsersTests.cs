@@ -8,7 +8,6 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Commands, logins and subscribers at a running server that has fallen behind (rule R36).</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class OutdatedUsersTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(static settings => settings with { Time = new TestClock() });

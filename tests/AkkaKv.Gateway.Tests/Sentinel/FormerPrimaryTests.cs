@@ -82,7 +82,6 @@ public sealed class FormerPrimaryTests
     [InlineData("ioredis", "slave")]
     [InlineData("SE.Redis", "master")]
     [InlineData("", "master")]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Role_is_slave_except_where_clients_would_stop_writing(string library, string roleInInfo)
     {
         using var fixture = Start();
@@ -97,7 +96,6 @@ public sealed class FormerPrimaryTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Role_is_master_while_an_earlier_release_may_run()
     {
         using var fixture = Start();

@@ -9,7 +9,6 @@ using AkkaKv.Gateway.Sentinel;
 namespace AkkaKv.Gateway.Tests.Sentinel;
 
 /// <summary>The Sentinel port of the first of three servers. They are announced as kv1 to kv3.</summary>
-[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class SentinelPortTests
 {
     private const string GetAddress = "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster";
@@ -113,7 +112,6 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Password_is_optional_but_must_be_correct()
     {
         using var fixture = Start(settings => settings with { Users = UserList.WithPassword("secret"), Time = new TestClock() });
@@ -151,7 +149,6 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Anonymous_client_counts_toward_the_limit_and_yields_to_a_client_with_a_password()
     {
         using var fixture = Start(settings => settings with { Users = UserList.WithPassword("secret"), MaxClients = 1 });
@@ -185,11 +182,12 @@ public sealed class SentinelPortTests
         Connect(fixture).Run($"{GetAddress} => [kv1, 6379]");
     }
 
-    [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
-    public void Subscribers_get_the_events_of_a_failover_and_no_published_messages()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Subscribers_get_the_events_of_a_failover_and_no_published_messages(bool usesTls)
     {
-        using var fixture = Start(leader: 1);
+        using var fixture = Start(leader: 1, usesTls: usesTls);
         var (byName, byPattern, dataClient) = (Connect(fixture), Connect(fixture), fixture.Connect());
         byName.Run($"{GetAddress} => [kv2, 6379]", "SUBSCRIBE +switch-master => [subscribe, +switch-master, 1]");
         byPattern.Do("HELLO", "3");
@@ -207,7 +205,6 @@ public sealed class SentinelPortTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Server_without_a_majority_sends_its_clients_to_the_others(byte leader)
     {
         using var fixture = Start(leader: leader);
@@ -234,7 +231,6 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Follower_without_Sentinel_clients_keeps_its_connections()
     {
         using var fixture = Start(leader: 1);
@@ -248,13 +244,13 @@ public sealed class SentinelPortTests
         dataClient.Run("ECHO x => x", "ECHO y => y");
     }
 
-    private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0)
+    private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0, bool usesTls = false)
     {
         var fixture = new GatewayFixture(settings => (change?.Invoke(settings) ?? settings) with
         {
             SentinelEndpoint = new IPEndPoint(IPAddress.Loopback, 0),
             Servers = static () => GatewayFixture.Listings(3),
-        });
+        }, usesTls: usesTls);
         Report(fixture, leader);
         return fixture;
     }
