@@ -129,7 +129,19 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public ChangeFeed Changes { get; } = new();
 
-    public ReplicaStatus Status => new()
+    /// <summary>A test holds this while it changes several parts of the <see cref="Status"/> at once.</summary>
+    public Lock StatusLock { get; } = new();
+
+    public ReplicaStatus Status
+    {
+        get
+        {
+            lock (StatusLock)
+                return CurrentStatus;
+        }
+    }
+
+    private ReplicaStatus CurrentStatus => new()
     {
         Id = new ReplicaId(0),
         Role = ReplicaRole.Leader,

@@ -257,10 +257,10 @@ public sealed class SentinelPortTests
 
     private static RawClient Connect(GatewayFixture fixture) => fixture.Connect(fixture.Context.Sentinel!.Endpoint);
 
-    /// <summary>Sets the leader's report. The fake replica is not ready meanwhile, so that the sentinel sees only whole reports.</summary>
+    /// <summary>Sets the leader's report, of which the sentinel must not see a part.</summary>
     internal static void Report(GatewayFixture fixture, byte leader, int unreachable = -1, PrimaryChoice? primary = null)
     {
-        fixture.Replica.IsReady = false;
+        using var scope = fixture.Replica.StatusLock.EnterScope();
         fixture.Replica.Leader = new ReplicaId(leader);
         fixture.Replica.Primary = primary;
         fixture.Replica.Peers =
