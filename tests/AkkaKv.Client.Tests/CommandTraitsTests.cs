@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Hosting;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Client.Tests;
 

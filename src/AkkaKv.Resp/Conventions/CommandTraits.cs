@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Text;
 
-namespace AkkaKv.Client;
+namespace AkkaKv.Resp;
 
 /// <summary>
 /// What the client must know about commands. A test compares it with the server's COMMAND. For a command of a later release, the defaults
