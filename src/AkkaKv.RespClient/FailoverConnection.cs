@@ -11,14 +11,6 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Read-only commands, which are safe to retry on another server after a connection is lost.</summary>
-    private static readonly HashSet<string> RetryableCommands = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "get", "mget", "strlen", "getrange", "exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "dbsize", "keys", "scan",
-        "randomkey", "getbit", "bitcount", "bitpos", "bitfield_ro", "lcs", "pfcount", "digest", "dump", "ping", "echo",
-        "info", "command", "time", "role",
-    };
-
     private ServerRotation _servers = new(servers);
     private volatile bool _isSubscribed;
     private ServerAddress? _lostServer;
@@ -35,7 +27,7 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
 
     public RespValue Execute(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
-        var isRead = command.Count > 0 && !Session.IsInTransaction && RetryableCommands.Contains(Arg.Text(command[0]));
+        var isRead = command.Count > 0 && !Session.IsInTransaction && CommandTraits.IsRead(Arg.Text(command[0]), [.. command.Skip(1)]);
         for (var attempt = 1; ; attempt++)
         {
             EnsureConnected();

@@ -105,23 +105,34 @@ public sealed class CliTests
         Assert.Contains($"Connected to {next.Address}", error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Write_is_not_retried_when_its_connection_is_lost()
+    [Theory]
+    [InlineData("SET a b")]
+    [InlineData("GETDEL a")]
+    [InlineData("EVAL script 0")]
+    [InlineData("FT.CURSOR READ index 1")]
+    [InlineData("CLUSTER RESET")]
+    [InlineData("UNKNOWN a")]
+    public void Write_is_not_retried_when_its_connection_is_lost(string command)
     {
         using var dying = new ScriptedServer("");
         using var next = new ScriptedServer("+OK\r\n");
-        var (code, _, error) = Run(["--servers", $"{dying.Address},{next.Address}", "SET", "a", "b"]);
+        var (code, _, error) = Run(["--servers", $"{dying.Address},{next.Address}", .. command.Split(' ')]);
         Assert.Equal(2, code);
         Assert.Contains("may or may not have been executed", error, StringComparison.Ordinal);
         Assert.Empty(next.Received);
     }
 
-    [Fact]
-    public void Read_is_retried_on_another_server_when_its_connection_is_lost()
+    [Theory]
+    [InlineData("GET a")]
+    [InlineData("HGET a field")]
+    [InlineData("json.get a")]
+    [InlineData("CLUSTER INFO")]
+    [InlineData("EVAL_RO script 0")]
+    public void Read_is_retried_on_another_server_when_its_connection_is_lost(string command)
     {
         using var dying = new ScriptedServer("");
         using var next = new ScriptedServer("$1\r\n1\r\n");
-        var (code, output, error) = Run(["--servers", $"{dying.Address},{next.Address}", "GET", "a"]);
+        var (code, output, error) = Run(["--servers", $"{dying.Address},{next.Address}", .. command.Split(' ')]);
         Assert.Equal(0, code);
         Assert.Equal("1\n", output);
         Assert.Contains("Lost the connection", error, StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Client.Tests;
 
-/// <summary>Compares what the client knows about commands with what the server declares.</summary>
+/// <summary>Compares what the clients know about commands with what the server declares.</summary>
 [Collection(nameof(WithSharedStores))]
 public sealed class CommandTraitsTests(SharedStores stores)
 {
@@ -40,6 +40,8 @@ public sealed class CommandTraitsTests(SharedStores stores)
             var isRead = command[2].AsList().Any(static flag => $"{flag}" == "readonly");
             if (isRead ? !request.IsRead : request.IsRead && flags.Contains("write"))
                 wrong.Add($"{name}: read");
+            if (name == "cluster")
+                wrong.AddRange(forms[1..].Select(static form => $"{form[0]}").Where(static form => !IsReadingSubcommand(form)));
             if (flags.Contains("blocking") && !request.IsBlocking && name is not ("xread" or "xreadgroup"))
                 wrong.Add($"{name}: blocking");
             if (!flags.Contains("movablekeys") && CommandTraits.IndexOfKey(name, Bytes(filler)) + 1 != (firstKey == 0 ? null : firstKey)
@@ -74,6 +76,9 @@ public sealed class CommandTraitsTests(SharedStores stores)
     }
 
     private static ReadOnlyMemory<byte>[] Bytes(string[] words) => [.. words.Select(Encoding.UTF8.GetBytes)];
+
+    private static bool IsReadingSubcommand(string name) =>
+        name.Split('|') is [var command, var subcommand] && CommandTraits.IsRead(command, Bytes([subcommand]));
 
     /// <summary>A client refuses a command that needs its own connection before it notices that it is disposed.</summary>
     private async Task<bool> IsAllowedAsync(string command)

@@ -14,7 +14,7 @@ internal sealed record Request
     {
         Command = command;
         Arguments = Array.ConvertAll(arguments, static argument => (object)(RedisValue)argument.ToArray());
-        IsRead = CommandTraits.IsRead(command);
+        IsRead = CommandTraits.IsRead(command, arguments);
         IsRepeatable = IsRead || isRepeatable;
         BlockSeconds = CommandTraits.IsBlocking(command, arguments) ? CommandTraits.BlockSeconds(command, arguments) : 0;
         if (CommandTraits.IndexOfKey(command, arguments) is { } index)

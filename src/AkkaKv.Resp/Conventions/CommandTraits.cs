@@ -5,8 +5,8 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// What the client must know about commands. A test compares it with the server's COMMAND. For a command of a later release, the defaults
-/// are safe: it counts as a write, and if its first argument is not its key, the server redirects it.
+/// What the console and the client library must know about commands. A test compares it with the server's COMMAND. For a command of a later
+/// release, the defaults are safe: it counts as a write, and if its first argument is not its key, the server redirects it.
 /// </summary>
 internal static class CommandTraits
 {
@@ -23,8 +23,12 @@ internal static class CommandTraits
         json.arrindex json.arrlen json.debug json.get json.mget json.objkeys json.objlen json.resp json.strlen json.type
         vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vsim
         ft._list ft.aggregate ft.info ft.search ft.tagvals
-        cluster command echo info lastsave memory ping pubsub role time
+        command echo info lastsave memory ping pubsub role time
         """);
+
+    /// <summary>AkkaKv has no other subcommands of CLUSTER, but the console also connects to Redis, which has RESET and FAILOVER.</summary>
+    private static readonly FrozenSet<string> ClusterReads =
+        Set("countkeysinslot getkeysinslot help info keyslot myid myshardid nodes replicas shards slaves slots");
 
     private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
 
@@ -48,7 +52,14 @@ internal static class CommandTraits
     private static readonly FrozenSet<string> WithStreams = Set("xread xreadgroup");
 
     /// <summary>Returns true if a command changes no data, so that it can be sent again after an unknown outcome.</summary>
-    public static bool IsRead(string command) => Reads.Contains(command);
+    public static bool IsRead(string command, ReadOnlyMemory<byte>[] arguments)
+    {
+        if (Reads.Contains(command))
+            return true;
+        return command.Equals("CLUSTER", StringComparison.OrdinalIgnoreCase)
+            && arguments is [var subcommand, ..]
+            && ClusterReads.Contains(Encoding.UTF8.GetString(subcommand.Span));
+    }
 
     /// <summary>Returns true if a command waits while its search index is being built.</summary>
     public static bool IsQuery(string command) => Queries.Contains(command);
