@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using AkkaKv.Resp;
 
 namespace AkkaKv.RespClient;
 
@@ -65,6 +66,10 @@ internal sealed record ServerAddress(string Host, int Port)
     /// <summary>Returns the server at <c>host:port</c>, with the settings of this one; null if the text is no address.</summary>
     public ServerAddress? At(string address) =>
         TryParseList(address, out var parsed) ? this with { Host = parsed[0].Host, Port = parsed[0].Port } : null;
+
+    /// <summary>Returns the server to which this one has redirected; null if its address is invalid. An empty host is this one's.</summary>
+    public ServerAddress? TargetOf(Redirection redirection) =>
+        At(redirection.Address.LastIndexOf(':') == 0 ? Host + redirection.Address : redirection.Address);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 }

@@ -6,12 +6,10 @@ namespace AkkaKv.RespClient;
 /// <summary>What a cluster client knows about hash slots: the servers of each shard, and the shard of each slot.</summary>
 internal sealed class SlotTable
 {
-    public const int SlotCount = 16384;
-
     private const short Unassigned = -1;
 
     private readonly List<ImmutableArray<ServerAddress>> _shards = [];
-    private readonly short[] _shardOfSlot = new short[SlotCount];
+    private readonly short[] _shardOfSlot = new short[HashSlot.Count];
     private readonly bool _usesReplicas;
 
     private SlotTable(bool usesReplicas)
@@ -91,7 +89,7 @@ internal sealed class SlotTable
     /// <summary>Returns the servers of a slot's shard; none if the slot is unassigned.</summary>
     public ImmutableArray<ServerAddress> ServersOf(int slot) => _shardOfSlot[slot] == Unassigned ? [] : _shards[_shardOfSlot[slot]];
 
-    public IEnumerable<int> SlotsOf(int shard) => Enumerable.Range(0, SlotCount).Where(slot => _shardOfSlot[slot] == shard);
+    public IEnumerable<int> SlotsOf(int shard) => Enumerable.Range(0, HashSlot.Count).Where(slot => _shardOfSlot[slot] == shard);
 
     /// <summary>An empty or unknown host stands for the host that the reply came from.</summary>
     private static ServerAddress At(ServerAddress origin, string host, long port) =>
@@ -99,7 +97,7 @@ internal sealed class SlotTable
 
     private void Assign(long first, long last, int shard)
     {
-        if (first >= 0 && first <= last && last < SlotCount)
+        if (first >= 0 && first <= last && last < HashSlot.Count)
             _shardOfSlot.AsSpan((int)first..((int)last + 1)).Fill((short)shard);
         else
             IsMalformed = true;

@@ -63,7 +63,7 @@ public sealed class SlotTableTests
     {
         var sender = new ServerAddress("sender", 1) { Tls = new Tls() };
 
-        var server = Redirection.Parse(error, sender)?.Server;
+        var server = Redirection.Parse(error) is { } redirection ? sender.TargetOf(redirection) : null;
 
         Assert.Equal(expected, server?.ToString());
         Assert.Same(expected is null ? null : sender.Tls, server?.Tls);

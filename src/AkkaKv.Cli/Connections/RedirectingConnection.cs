@@ -117,7 +117,7 @@ internal sealed class RedirectingConnection : IDisposable
     /// <param name="redirects">The number of redirections that the command has already followed.</param>
     private bool TryFollow(RespValue reply, ServerAddress sender, int redirects)
     {
-        if (!reply.IsError || Redirection.Parse(reply.Text, sender) is not { } redirection)
+        if (Redirection.Of(reply) is not { } redirection || sender.TargetOf(redirection) is not { } target)
             return false;
         if (redirects == RedirectsMax || _transaction.IsWatching || _transaction.HasFailed)
             return false;
@@ -128,13 +128,13 @@ internal sealed class RedirectingConnection : IDisposable
         var slots = QuerySlots();
         if (!_transaction.IsOpen && slots.HasErrorPrefix("ERR"))
             return false;
-        var listed = SlotTable.FromSlots(slots, redirection.Server, usesReplicas: true).ServersOf(redirection.Slot);
+        var listed = SlotTable.FromSlots(slots, target, usesReplicas: true).ServersOf(redirection.Slot);
 
         var onFailover = OnFailover;
         try
         {
             (_isRedirected, OnFailover) = (true, static _ => { });
-            _connection.SwitchTo(listed.IsEmpty ? [redirection.Server] : listed);
+            _connection.SwitchTo(listed.IsEmpty ? [target] : listed);
             _connection.EnsureConnected();
         }
         finally

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using AkkaKv.Hosting;
@@ -14,7 +13,7 @@ internal abstract partial record Outcome
 
     /// <summary>Matches the text with which StackExchange.Redis replaces the error MOVED.</summary>
     [GeneratedRegex(@"^Key has MOVED to Endpoint (?:\w+/)?(?<address>\S+) and hashslot (?<slot>[0-9]{1,5})\b")]
-    private static partial Regex Redirection { get; }
+    private static partial Regex RewordedRedirection { get; }
 
     /// <summary>Matches the errors with which a server refuses a script before it runs.</summary>
     [GeneratedRegex("command was not executed|^CLUSTERDOWN Hash slot not served|^TRYAGAIN the cluster is being upgraded")]
@@ -23,11 +22,8 @@ internal abstract partial record Outcome
     /// <summary>Classifies an error reply.</summary>
     public static Outcome OfError(string error, Request request)
     {
-        if (Redirection.Match(error) is { Success: true } match && Topology.ParseAddress(match.Groups["address"].Value) is { } target
-            && int.Parse(match.Groups["slot"].ValueSpan, CultureInfo.InvariantCulture) is < HashSlot.Count and var slot)
-        {
-            return new Moved(slot, target);
-        }
+        if (RedirectionIn(error) is { } redirection && Topology.ParseAddress(redirection.Address) is { } target)
+            return new Moved(redirection.Slot, target);
 
         return ErrorReplies.KindOf(error) switch
         {
@@ -38,6 +34,9 @@ internal abstract partial record Outcome
             _ => new Rejected(error),
         };
     }
+
+    private static Redirection? RedirectionIn(string error) =>
+        RewordedRedirection.Match(error) is { Success: true } match ? Redirection.Parse(match.Result("MOVED ${slot} ${address}")) : null;
 
     public sealed record Replied(CommandReply Reply) : Outcome;
 

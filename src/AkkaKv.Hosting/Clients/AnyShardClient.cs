@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Resp;
 
@@ -11,10 +10,10 @@ internal sealed class AnyShardClient(StartupGate startup, GatewayClient local, I
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var reply = await local.SendAsync(actors, command, arguments, cancellation).ConfigureAwait(false);
-        if (MovedSlot(reply) is not { } slot || view.State.Shard is not { } own)
+        if (Redirection.Of(reply) is not { } redirection || view.State.Shard is not { } own)
             return reply;
 
-        var owner = own.Directory.Slots[slot].Shard;
+        var owner = own.Directory.Slots[redirection.Slot].Shard;
         if (owner != own.Id)
         {
             var call = actors.Links.ExecuteAsync(owner, GatewayClient.Encode(command, arguments));
@@ -23,12 +22,6 @@ internal sealed class AnyShardClient(StartupGate startup, GatewayClient local, I
         }
 
         // The slot has moved again, and this server's directory is about to show it.
-        return MovedSlot(reply) is null ? reply : throw ExceptionFor(ReplyStatus.SlotPaused);
+        return Redirection.Of(reply) is null ? reply : throw ExceptionFor(ReplyStatus.SlotPaused);
     }
-
-    private static int? MovedSlot(RespValue reply) =>
-        reply.IsError && reply.Text.Split(' ') is ["MOVED", var digits, _]
-        && ushort.TryParse(digits, CultureInfo.InvariantCulture, out var slot) && slot < HashSlot.Count
-            ? slot
-            : null;
 }

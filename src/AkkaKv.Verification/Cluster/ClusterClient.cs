@@ -46,7 +46,7 @@ internal sealed class ClusterClient(SlotTable slots, int rank, TimeSpan timeout)
             var server = servers[rank % servers.Length];
             var outcome = await ConnectionTo(server).ExecuteAsync(command);
             _hasFailed = !outcome.IsDone;
-            if (outcome.Prefix != "MOVED" || redirections == RedirectionsMax)
+            if (Redirection.Parse(outcome.Reason) is null || redirections == RedirectionsMax)
                 return outcome;
 
             // MOVED names one server and one slot. The whole table also has the shard's other servers, and the other slots of the move.

@@ -34,8 +34,10 @@ internal sealed class SlotRoutes
     /// <param name="origin">The server that sent the error. An empty host stands for its address.</param>
     public int? Learn(ReadOnlySpan<byte> error, IPEndPoint origin)
     {
+        if (error is not [(byte)'-', .. var text] || Redirection.Parse(Encoding.UTF8.GetString(text)) is not { } redirection)
+            return null;
         var sender = new ServerAddress($"{origin.Address}", origin.Port);
-        if (error is not [(byte)'-', .. var text] || Redirection.Parse(Encoding.UTF8.GetString(text), sender) is not var (slot, address))
+        if (sender.TargetOf(redirection) is not { } address)
             return null;
 
         if (!_shardOfAddress.TryGetValue(address, out var shard))
@@ -46,6 +48,7 @@ internal sealed class SlotRoutes
             _shardOfAddress[address] = shard = (short)_shards.FindIndex(servers => servers.Contains(server));
         }
 
-        return _shardOfSlot[slot] = shard;
+        _shardOfSlot[redirection.Slot] = shard;
+        return shard;
     }
 }

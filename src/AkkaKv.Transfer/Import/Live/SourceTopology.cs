@@ -1,3 +1,4 @@
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -52,7 +53,7 @@ internal sealed class SourceTopology
             connection.Require("CLUSTER", "SLOTS"), _seed.Server, usesReplicas: false, prefersHostNames: _seed.Server.Tls is not null);
         if (table.IsMalformed)
             throw new IOException($"The source {_seed} sent an invalid reply to CLUSTER SLOTS.");
-        return [.. Enumerable.Range(0, SlotTable.SlotCount).Select(OwnerOf)];
+        return [.. Enumerable.Range(0, HashSlot.Count).Select(OwnerOf)];
 
         SourceAddress OwnerOf(int slot) => table.ServersOf(slot) is [var primary]
             ? _seed with { Server = primary }
