@@ -15,21 +15,16 @@ internal abstract partial record Outcome
     [GeneratedRegex(@"^Key has MOVED to Endpoint (?:\w+/)?(?<address>\S+) and hashslot (?<slot>[0-9]{1,5})\b")]
     private static partial Regex RewordedRedirection { get; }
 
-    /// <summary>Matches the errors with which a server refuses a script before it runs.</summary>
-    [GeneratedRegex("command was not executed|^CLUSTERDOWN Hash slot not served|^TRYAGAIN the cluster is being upgraded")]
-    private static partial Regex Refusal { get; }
-
     /// <summary>Classifies an error reply.</summary>
     public static Outcome OfError(string error, Request request)
     {
         if (RedirectionIn(error) is { } redirection && Topology.ParseAddress(redirection.Address) is { } target)
             return new Moved(redirection.Slot, target);
 
-        return ErrorReplies.KindOf(error) switch
+        var kind = request.IsScript && !request.IsRepeatable ? ScriptErrors.KindOf(error) : ErrorReplies.KindOf(error);
+        return kind switch
         {
-            // A script can reply with any error, also after it has changed data.
-            ErrorKind.Transient or ErrorKind.ClusterDown when request.IsRepeatable || !request.IsScript || Refusal.IsMatch(error) =>
-                new NotExecuted(error),
+            ErrorKind.Transient or ErrorKind.ClusterDown => new NotExecuted(error),
             ErrorKind.Uncertain => new Unknown(error),
             _ => new Rejected(error),
         };

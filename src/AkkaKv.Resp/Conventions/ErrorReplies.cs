@@ -16,7 +16,7 @@ internal enum ErrorKind
     Uncertain,
 }
 
-/// <summary>Classifies error replies by their prefix.</summary>
+/// <summary>Classifies error replies by their prefix. A script that writes needs <see cref="ScriptErrors"/>.</summary>
 internal static class ErrorReplies
 {
     /// <summary>Returns the first word of an error, such as TRYAGAIN.</summary>
