@@ -43,7 +43,8 @@ public sealed class KeyValueClient : IKeyValueStore, IStoreHost, IDisposable, IA
     internal KeyValueClient(KeyValueClientOptions options, Action<Exception, string> logError, CancellationToken applicationStopping)
     {
         options.Validate();
-        (_logError, _watchPollInterval) = (logError, options.WatchPollInterval);
+        _logError = logError;
+        _watchPollInterval = options.WatchPollInterval;
         var routes = new SlotRoutes(options, _changes, _closing.Token);
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(applicationStopping);
         _dispatcher = new Dispatcher(routes, options.OperationTimeout, _stopping.Token, _closing.Token);

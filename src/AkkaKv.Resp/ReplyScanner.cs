@@ -62,24 +62,28 @@ internal sealed class ReplyScanner
     private void SkipShortStrings(ReadOnlySpan<byte> input, ref long remaining)
     {
         const int DigitsMax = 4;
-        var (offset, left) = (_position, remaining);
+        var offset = _position;
+        var left = remaining;
         for (; left > 1 && input.Length - offset >= sizeof(ulong) && input[offset] == '$' && input[offset + 1] - '0' is > 0 and <= 9;
             left--)
         {
-            var (length, end) = (0, offset + 1);
+            var length = 0;
+            var end = offset + 1;
             for (; end <= offset + DigitsMax && char.IsAsciiDigit((char)input[end]); end++)
                 length = (10 * length) + input[end] - '0';
             if (input[end] != '\r' || input[end + 1] != '\n' || input.Length - end < length + 4)
                 break;
 
             // Adjacent strings often have the same length. Assuming so lets the CPU run ahead instead of waiting for each length.
-            var (step, shift) = (end + length + 4 - offset, 64 - (8 * (end + 2 - offset)));
+            var step = end + length + 4 - offset;
+            var shift = 64 - (8 * (end + 2 - offset));
             var header = ReadEightBytes(input, offset) << shift;
             for (offset += step; left > 2 && input.Length - offset > step && ReadEightBytes(input, offset) << shift == header; left--)
                 offset += step;
         }
 
-        (_position, remaining) = (offset, left);
+        _position = offset;
+        remaining = left;
     }
 
     private static ulong ReadEightBytes(ReadOnlySpan<byte> input, int offset) => BinaryPrimitives.ReadUInt64LittleEndian(input[offset..]);

@@ -118,15 +118,21 @@ internal sealed class RequestParser(RespLimits limits)
         while (_count < _argumentCount && (status = ReadBulkHeader(input)) == RequestStatus.Complete)
         {
             var skipped = Math.Min(_bulkLength, input.Length - _scanned);
-            (_scanned, _bulkLength) = (_scanned + skipped, _bulkLength - skipped);
+            _scanned += skipped;
+            _bulkLength -= skipped;
             if ((status = ReadBulkEnd(input)) != RequestStatus.Complete)
                 break;
             _count++;
         }
 
-        (consumed, _scanned) = (_scanned, 0);
+        consumed = _scanned;
+        _scanned = 0;
         if (status == RequestStatus.Complete)
-            (_count, _started) = (0, false);
+        {
+            _count = 0;
+            _started = false;
+        }
+
         return status;
     }
 

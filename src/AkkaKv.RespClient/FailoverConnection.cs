@@ -54,7 +54,8 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
     public IReadOnlyList<RespValue> ExecuteAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands, long? replyBytesMax = null)
     {
         EnsureConnected();
-        var (connection, end) = (_servers.Connection!, _servers.Connection!.ParsedBytes + replyBytesMax);
+        var connection = _servers.Connection!;
+        var end = connection.ParsedBytes + replyBytesMax;
         try
         {
             connection.Send(commands);
@@ -149,12 +150,13 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
     {
         _servers.Dispose();
         _servers = new ServerRotation(others) { Session = Session };
-        (Session.IsInTransaction, _lostServer) = (false, null);
+        Session.IsInTransaction = false;
+        _lostServer = null;
     }
 
     public void Dispose() => _servers.Dispose();
 
-    /// <summary>Follows a failure that the caller learns of at once, and that therefore also reports the end of its transaction.</summary>
+    /// <summary>Also forgets the transaction, because the exception that the caller is about to get reports its loss.</summary>
     private void LeaveLostServer()
     {
         Session.IsInTransaction = false;

@@ -152,7 +152,8 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
     private RespValue? TakeMessage()
     {
         var status = _reader.Read(_input.AsSpan(_start.._end), out var message, out var consumed);
-        (_start, ParsedBytes) = (_start + consumed, ParsedBytes + consumed);
+        _start += consumed;
+        ParsedBytes += consumed;
         return status == OperationStatus.InvalidData ? throw new InvalidDataException("the reply is not valid RESP") : message;
     }
 
@@ -179,7 +180,8 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
             if (unread.Length > _input.Length / 2)
                 _input = new byte[Math.Min(2L * _input.Length, Array.MaxLength)];
             unread.CopyTo(_input);
-            (_start, _end) = (0, unread.Length);
+            _start = 0;
+            _end = unread.Length;
         }
 
         return _input.AsMemory(_end);

@@ -14,8 +14,8 @@ internal sealed record ServerFailure(ServerAddress Server, string Reason)
 }
 
 /// <summary>
-/// The failover of all clients: a list of servers that are tried in turn, and a connection to the current one. A server that cannot be
-/// used causes a <see cref="ServerLostException"/>. An attempt throws the same to leave a server for a reason of its own. Not thread-safe.
+/// A list of servers that are tried in turn, and a connection to the current one. A server that cannot be used causes a
+/// <see cref="ServerLostException"/>. A caller's attempt can throw that exception too, to move on to the next server. Not thread-safe.
 /// </summary>
 internal sealed class ServerRotation(IEnumerable<ServerAddress> servers) : IDisposable
 {

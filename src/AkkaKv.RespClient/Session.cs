@@ -56,7 +56,9 @@ internal sealed class Session
                 IsInTransaction = false;
                 break;
             case "RESET":
-                (IsInTransaction, Database, _login) = (false, "0", null);
+                IsInTransaction = false;
+                Database = "0";
+                _login = null;
                 break;
         }
     }

@@ -26,7 +26,8 @@ internal sealed record Tls
     /// </exception>
     public async Task<Stream> AuthenticateAsync(Stream connection, string host, CancellationToken cancellation)
     {
-        var (secure, policyErrors) = (new SslStream(connection), SslPolicyErrors.None);
+        var secure = new SslStream(connection);
+        var policyErrors = SslPolicyErrors.None;
         try
         {
             var options = OptionsFor(host);

@@ -14,7 +14,8 @@ internal static class TextFormat
     /// <summary>Formats a size with a binary unit, such as "3.0 MiB".</summary>
     public static string Bytes(long bytes)
     {
-        var (size, unit) = ((double)bytes, 0);
+        var size = (double)bytes;
+        var unit = 0;
         for (; size >= 1024 && unit < Units.Length - 1; unit++)
             size /= 1024;
         return size.ToString(size < 10 && unit > 0 ? "0.0" : "0", CultureInfo.InvariantCulture) + " " + Units[unit];

@@ -133,7 +133,8 @@ internal sealed class RedirectingConnection : IDisposable
         var onFailover = OnFailover;
         try
         {
-            (_isRedirected, OnFailover) = (true, static _ => { });
+            _isRedirected = true;
+            OnFailover = static _ => { };
             _connection.SwitchTo(listed.IsEmpty ? [target] : listed);
             _connection.EnsureConnected();
         }

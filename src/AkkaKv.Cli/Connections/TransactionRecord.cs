@@ -52,7 +52,9 @@ internal sealed class TransactionRecord
 
     public void Clear()
     {
-        (IsOpen, IsWatching, HasFailed) = (false, false, false);
+        IsOpen = false;
+        IsWatching = false;
+        HasFailed = false;
         _queued.Clear();
     }
 }

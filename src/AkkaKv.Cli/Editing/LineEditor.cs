@@ -123,7 +123,8 @@ internal sealed class LineEditor(CommandHistory history, CommandReference refere
     {
         var width = Console.WindowWidth > 0 ? Math.Max(20, Console.WindowWidth - 1) : 80; // Some terminals report a width of 0.
         var columns = Math.Max(10, width - TextWidth.Of(prompt));
-        var (first, end) = (0, buffer.Cursor);
+        var first = 0;
+        var end = buffer.Cursor;
         while (TextWidth.Of(buffer.Text.AsSpan(first, buffer.Cursor - first)) >= columns)
             first++;
         while (end < buffer.Text.Length && TextWidth.Of(buffer.Text.AsSpan(first, end + 1 - first)) <= columns)

@@ -97,7 +97,8 @@ internal sealed class RemoteServer
         }
 
         using var hold = connection.Hold();
-        var (reply, sentAt) = (connection.SendAsync(request), Stopwatch.GetTimestamp());
+        var reply = connection.SendAsync(request);
+        var sentAt = Stopwatch.GetTimestamp();
         var outcome = await WaitAsync(reply, ServerConnection.ReplyTimeout, cancellation).ConfigureAwait(false);
         while (!reply.IsCompleted && !cancellation.IsCancellationRequested)
         {

@@ -32,8 +32,9 @@ internal sealed class TrustedAuthorities
         _authorities = TryRead(out _) ?? _authorities;
 
         // A chain is built with the first authority of the right name, but an authority and its successor may have the same.
-        var roots = _authorities.ToLookup(IsRoot);
-        if (!roots[true].Any(root => IsIssuedBy(root, server, [.. received?.ChainPolicy.ExtraStore ?? [], .. roots[false]])))
+        var isRoot = _authorities.ToLookup(IsRoot);
+        X509Certificate2[] intermediates = [.. received?.ChainPolicy.ExtraStore ?? [], .. isRoot[false]];
+        if (!isRoot[true].Any(root => IsIssuedBy(root, server, intermediates)))
             throw new AuthenticationException($"the server's certificate has expired, or {_file} lacks the root of '{server.Issuer}'");
         return true;
     }

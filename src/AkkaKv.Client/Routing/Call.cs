@@ -31,7 +31,8 @@ internal sealed class Call(Request request, TimeSpan timeout)
     {
         get
         {
-            var (shortest, left) = (Math.Min(ServerConnection.ReplyTimeout.Ticks, timeout.Ticks), TimeLeft.Ticks);
+            var shortest = Math.Min(ServerConnection.ReplyTimeout.Ticks, timeout.Ticks);
+            var left = TimeLeft.Ticks;
             var wanted = request.IsRepeatable ? Math.Min(left, shortest << Math.Min(_unknownOutcomes, 20)) : left;
             return TimeSpan.FromTicks(Math.Max(shortest, wanted));
         }

@@ -18,7 +18,11 @@ internal sealed record Request
         IsRepeatable = IsRead || isRepeatable;
         BlockSeconds = CommandTraits.IsBlocking(command, arguments) ? CommandTraits.BlockSeconds(command, arguments) : 0;
         if (CommandTraits.IndexOfKey(command, arguments) is { } index)
-            (Key, Slot) = (arguments[index].ToArray(), HashSlot.Of(arguments[index].Span));
+        {
+            Key = arguments[index].ToArray();
+            Slot = HashSlot.Of(arguments[index].Span);
+        }
+
         if (command.Equals("FT.CURSOR", StringComparison.OrdinalIgnoreCase) && arguments is [_, _, var cursor, ..])
             Cursor = long.TryParse(cursor.Span, CultureInfo.InvariantCulture, out var id) ? id : null;
         IsPaged = Cursor is not null || (IsQuery && arguments.Any(static one => Ascii.EqualsIgnoreCase(one.Span, "WITHCURSOR"u8)));

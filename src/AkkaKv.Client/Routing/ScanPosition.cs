@@ -22,7 +22,8 @@ internal sealed class ScanPosition
         for (var slot = 0; slot < HashSlot.Count; slot++)
             _slots[slot] = (SlotState)cursor[slot];
         var parts = Encoding.ASCII.GetString(cursor[HashSlot.Count..]).Split(' ');
-        (_server, ShardCursor) = (parts[0], parts[1]);
+        _server = parts[0];
+        ShardCursor = parts[1];
     }
 
     /// <summary>The order is the priority with which a slot decides where the scan continues.</summary>

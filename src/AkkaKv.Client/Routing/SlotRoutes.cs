@@ -60,7 +60,8 @@ internal sealed class SlotRoutes
             _slots[slot!.Value] = [server, .. known];
         if (outcome is not Outcome.Moved moved)
             return;
-        var (target, shard) = (At(moved.Target), ServersOf(moved.Slot));
+        var target = At(moved.Target);
+        var shard = ServersOf(moved.Slot);
         if (!shard.Contains(target) || shard.Contains(server))
             _slots[moved.Slot] = [target];
         if (TryBeginRefresh())

@@ -34,11 +34,18 @@ internal sealed record Topology(IReadOnlyList<Topology.Shard> Shards)
 
     public static string Format(EndPoint address) => address is DnsEndPoint named ? $"{named.Host}:{named.Port}" : $"{address}";
 
-    private static IEnumerable<int> SlotsOf(string range) =>
-        range.Split('-') is var ends && ushort.TryParse(ends[0], CultureInfo.InvariantCulture, out var first)
-        && ushort.TryParse(ends[^1], CultureInfo.InvariantCulture, out var last) && first <= last && last < HashSlot.Count
-            ? Enumerable.Range(first, last - first + 1)
-            : [];
+    /// <summary>Expands a range such as <c>0-5460</c>, or a single slot. Anything else has no slots.</summary>
+    private static IEnumerable<int> SlotsOf(string range)
+    {
+        var ends = range.Split('-');
+        if (!ushort.TryParse(ends[0], CultureInfo.InvariantCulture, out var first)
+            || !ushort.TryParse(ends[^1], CultureInfo.InvariantCulture, out var last))
+        {
+            return [];
+        }
+
+        return first <= last && last < HashSlot.Count ? Enumerable.Range(first, last - first + 1) : [];
+    }
 
     /// <param name="Nodes">The servers. The primary comes first, and those that are down come last.</param>
     public sealed record Shard(IReadOnlyList<Node> Nodes, IReadOnlyList<int> Slots);

@@ -75,12 +75,19 @@ internal static class CommandTraits
     /// <summary>Returns the timeout of a blocking command; infinity if it has none.</summary>
     public static double BlockSeconds(string command, ReadOnlyMemory<byte>[] arguments)
     {
-        var (index, perSecond) = WithStreams.Contains(command) ? (IndexOfOption("BLOCK", arguments) + 1, 1000)
-            : WithKeyCountSecond.Contains(command) ? (0, 1)
-            : (arguments.Length - 1, WithoutKey.Contains(command) ? 1000 : 1);
-        return double.TryParse(arguments.ElementAtOrDefault(index).Span, CultureInfo.InvariantCulture, out var timeout) && timeout > 0
-            ? timeout / perSecond
-            : double.PositiveInfinity;
+        const int MillisecondsPerSecond = 1000;
+        if (WithStreams.Contains(command))
+            return TimeoutAt(IndexOfOption("BLOCK", arguments) + 1) / MillisecondsPerSecond;
+        if (WithKeyCountSecond.Contains(command)) // BLMPOP and BZMPOP
+            return TimeoutAt(0);
+        if (WithoutKey.Contains(command)) // WAIT and WAITAOF
+            return TimeoutAt(arguments.Length - 1) / MillisecondsPerSecond;
+        return TimeoutAt(arguments.Length - 1);
+
+        double TimeoutAt(int index) =>
+            double.TryParse(arguments.ElementAtOrDefault(index).Span, CultureInfo.InvariantCulture, out var timeout) && timeout > 0
+                ? timeout
+                : double.PositiveInfinity;
     }
 
     /// <summary>Returns the index of the argument whose hash slot decides the shard; null if there is none.</summary>

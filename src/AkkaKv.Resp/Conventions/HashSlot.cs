@@ -16,7 +16,8 @@ internal static class HashSlot
     /// <summary>Returns the slot of a key or shard channel.</summary>
     public static int Of(ReadOnlySpan<byte> key)
     {
-        var (remainders, crc) = (Remainders, 0);
+        var remainders = Remainders;
+        var crc = 0;
         foreach (var next in TagOf(key) is { IsEmpty: false } tag ? tag : key) crc = (crc << 8) ^ remainders[(byte)(crc >> 8) ^ next];
         return crc & (Count - 1);
     }

@@ -43,7 +43,8 @@ internal sealed class BackupSeries(BackupLocation directory)
             return;
         }
 
-        var (own, foreign) = (new List<BackupLocation>(), 0);
+        var own = new List<BackupLocation>();
+        var foreign = 0;
         foreach (var backup in NewestFirst().Where(backup => backup != verified))
         {
             try

@@ -92,7 +92,7 @@ internal static class DeploymentBackupFormat
             covered = covered.Union(shard.Owned);
         }
 
-        // A sealed copy belongs to its source until that says otherwise, so it is missing if the source is.
+        // A moving slot belongs to its source until the source releases it. A backup that lacks the source may lack the slot too.
         var missing = SlotSet.All.Except(covered).Except(lacking ?? SlotSet.Empty);
         foreach (var move in lacking is null ? [] : shards.Select(static shard => shard!.Incoming).OfType<IncomingMove>())
             missing = shards.Any(shard => shard!.Id == move.Source) ? missing : missing.Except(move.Slots);

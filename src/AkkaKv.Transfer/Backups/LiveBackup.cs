@@ -100,7 +100,7 @@ internal static class LiveBackup
         {
             { Report: null } or { Current.IsSuspended: true } => true,
 
-            // A whole backup waits for a server that answers, but is not ready yet.
+            // A server answers, but is not ready yet. Only a partial backup leaves its shard out; any other waits for it.
             { Current: null } => allowsPartial,
             _ => false,
         };

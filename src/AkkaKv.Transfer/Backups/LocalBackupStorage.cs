@@ -43,7 +43,8 @@ internal sealed class LocalBackupStorage : IBackupStorage
     {
         if (path == StandardStreams.FileName)
             return WriteToStandardOutput(produce, needsAllSlots);
-        var (file, name) = (Path.GetFullPath(path), Path.GetFileName(path));
+        var file = Path.GetFullPath(path);
+        var name = Path.GetFileName(path);
         if (Path.Exists(file))
             throw new IOException($"{path} exists and was not overwritten.");
         var directory = Path.GetDirectoryName(file)!;
@@ -51,7 +52,8 @@ internal sealed class LocalBackupStorage : IBackupStorage
             throw new IOException($"{directory} does not exist.");
 
         // FileStream does not report a failed fsync.
-        var (files, unfinished) = (LocalFiles.In(directory), $"{name}.unfinished");
+        var files = LocalFiles.In(directory);
+        var unfinished = $"{name}.unfinished";
         try
         {
             using (var target = files.Create(unfinished))

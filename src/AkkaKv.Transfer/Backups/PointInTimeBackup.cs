@@ -108,7 +108,8 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
 
     public static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)
     {
-        var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
+        var writer = new SnapshotWriter(view);
+        var chunk = new System.Buffers.ArrayBufferWriter<byte>();
         while (writer.WriteNext(chunk))
         {
             sink(chunk.WrittenSpan);

@@ -69,7 +69,7 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
 
     private void ReadAhead()
     {
-        // Whoever holds the lock for long is waiting for the server already.
+        // If the lock stays taken, its holder is already waiting for the server's next chunk.
         if (!_lock.TryEnter(ReadAheadInterval))
             return;
         try

@@ -49,7 +49,7 @@ internal static class DeploymentDiscovery
                 return true;
             }
 
-            // This map may be outdated. No shard announces changes to a removed one, which only leads to the servers that know better.
+            // This map may be outdated. A removed shard gets no updates, so the servers that it lists are asked too.
             found ??= map;
             if (report.State is { Listing.IsRemoved: true })
                 servers.Add(map!.Shards.SelectMany(static shard => shard.Servers));

@@ -36,7 +36,8 @@ internal sealed record DeploymentView(ShardDirectory Directory, ImmutableArray<S
     {
         get
         {
-            var (seen, doubled) = (SlotSet.Empty, SlotSet.Empty);
+            var seen = SlotSet.Empty;
+            var doubled = SlotSet.Empty;
             foreach (var owned in Shards.Select(static shard => shard.Current?.Owned ?? SlotSet.Empty))
             {
                 doubled = doubled.Union(seen.Intersect(owned));

@@ -21,7 +21,8 @@ internal sealed class ChangeReader(InputBuffer input, int database = 0)
     /// <exception cref="InvalidDataException">The input is malformed.</exception>
     public List<SourceChange> Read()
     {
-        var (changes, isInTransaction) = (new List<SourceChange>(), false);
+        var changes = new List<SourceChange>();
+        var isInTransaction = false;
         do
         {
             if (input.Peek() is '#' or '\n')

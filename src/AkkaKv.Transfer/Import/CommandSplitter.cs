@@ -58,7 +58,8 @@ internal static class CommandSplitter
 
     private static IEnumerable<ReadOnlyMemory<byte>[]> Chunks(ReadOnlyMemory<byte>[] elements, int step)
     {
-        var (start, bytes) = (0, 0L);
+        var start = 0;
+        var bytes = 0L;
         for (var end = 1; end <= elements.Length; end++)
         {
             bytes += elements[end - 1].Length;
@@ -66,7 +67,8 @@ internal static class CommandSplitter
             if (!isFull && end < elements.Length)
                 continue;
             yield return elements[start..end];
-            (start, bytes) = (end, 0);
+            start = end;
+            bytes = 0;
         }
     }
 }

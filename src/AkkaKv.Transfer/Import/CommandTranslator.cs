@@ -52,7 +52,8 @@ internal sealed class CommandTranslator(ImportWarnings warnings, SearchTranslato
     /// <summary>Returns the commands that have the same effect on the data: none, one or several.</summary>
     public IEnumerable<ReadOnlyMemory<byte>[]> Translate(SourceChange change)
     {
-        var (command, name) = (change.Command, Arg.Upper(change.Command[0]));
+        var command = change.Command;
+        var name = Arg.Upper(change.Command[0]);
         if (change.DropsIndexes)
             search.OnFlush();
         if (name is "XCFGSET" or "XIDMPRECORD" && command.Length > 1)
@@ -113,7 +114,8 @@ internal sealed class CommandTranslator(ImportWarnings warnings, SearchTranslato
     /// <summary>Removes IDMP, IDMPAUTO and LIMIT. Redis propagates a trim as the exact one that it made, and ignores LIMIT then.</summary>
     private ReadOnlyMemory<byte>[] WithPlainStreamOptions(ReadOnlyMemory<byte>[] command)
     {
-        var (retained, next) = (command[..2].ToList(), 2);
+        var retained = command[..2].ToList();
+        var next = 2;
         while (next + 1 < command.Length)
         {
             var option = Arg.Upper(command[next]);

@@ -110,7 +110,10 @@ internal sealed class InputBuffer(Stream stream)
     {
         UpdateChecksum();
         _buffer.AsSpan(_start.._end).CopyTo(_buffer);
-        (_bufferOffset, _end, _start, _checksumEnd) = (Offset, _end - _start, 0, 0);
+        _bufferOffset = Offset;
+        _end -= _start;
+        _start = 0;
+        _checksumEnd = 0;
         var received = stream.Read(_buffer.AsSpan(_end));
         _end += received;
         return received > 0;

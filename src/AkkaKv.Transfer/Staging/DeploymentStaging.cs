@@ -102,7 +102,9 @@ internal sealed class DeploymentStaging : IDisposable
         ForEachShard(shard => _areas[shard].RequireCommittable());
 
         // Shard 0 is last, because it passes its users on to the other shards, where they might end this program's login.
-        var (keys, committed, failures) = (0L, new List<int>(), new List<string>());
+        var keys = 0L;
+        var committed = new List<int>();
+        var failures = new List<string>();
         for (var position = _areas.Count - 1; position >= 0; position--)
         {
             try
@@ -132,7 +134,8 @@ internal sealed class DeploymentStaging : IDisposable
     {
         try
         {
-            var (version, started) = (VersionOf(_areas[0]), Stopwatch.GetTimestamp());
+            var version = VersionOf(_areas[0]);
+            var started = Stopwatch.GetTimestamp();
             foreach (var area in _areas.Skip(1))
             {
                 while (VersionOf(area) < version && Stopwatch.GetElapsedTime(started) < DefinitionsTimeout)

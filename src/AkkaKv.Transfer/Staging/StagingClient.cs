@@ -51,7 +51,8 @@ internal sealed class StagingClient : IDisposable
 
     private StagingClient(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
-        (_servers, _mode) = (servers, mode);
+        _servers = servers;
+        _mode = mode;
         _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
         object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
         var chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;

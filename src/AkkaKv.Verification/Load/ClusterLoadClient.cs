@@ -24,7 +24,11 @@ internal sealed class ClusterLoadClient : ILoadClient
     /// <param name="number">The client's index among the clients of all workers.</param>
     public ClusterLoadClient(LoadWorker worker, SlotRoutes routes, WireProtocol keys, int number, int depth)
     {
-        (_worker, _routes, _keys, _number, _depth) = (worker, routes, keys, number, depth);
+        _worker = worker;
+        _routes = routes;
+        _keys = keys;
+        _number = number;
+        _depth = depth;
         ConnectUpTo(routes.ShardCount - 1);
     }
 

@@ -90,7 +90,8 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
         var reply = input[..consumed];
         if (_isAuthPending && reply[0] != (byte)'-')
         {
-            (_isAuthPending, kind) = (false, ReplyKind.Intermediate);
+            _isAuthPending = false;
+            kind = ReplyKind.Intermediate;
             return status;
         }
 
@@ -163,7 +164,8 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
 
         private static Template Of(string[] tokens, int valueBytes, bool isTagged, bool isFramed)
         {
-            var (text, placeholders) = (new StringBuilder(isFramed ? $"*{tokens.Length}\r\n" : ""), new List<(Placeholder, int)>());
+            var text = new StringBuilder(isFramed ? $"*{tokens.Length}\r\n" : "");
+            var placeholders = new List<(Placeholder, int)>();
             foreach (var token in tokens)
             {
                 (string Prefix, Placeholder Placeholder, int Bytes) part = token switch

@@ -44,19 +44,23 @@ internal static class LoadRun
 
     private static async Task ReportAsync(LoadOptions options, List<LoadWorker> workers, Task end)
     {
-        var (began, last, before) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp(), 0L);
+        var began = Stopwatch.GetTimestamp();
+        var last = Stopwatch.GetTimestamp();
+        var before = 0L;
         while (await Task.WhenAny(end, Task.Delay(ProgressInterval)).ConfigureAwait(false) != end)
         {
             if (options.Progress is null)
                 continue;
 
-            var (now, operations) = (Stopwatch.GetTimestamp(), workers.Sum(worker => worker.Operations));
+            var now = Stopwatch.GetTimestamp();
+            var operations = workers.Sum(worker => worker.Operations);
             var rate = (operations - before) / Stopwatch.GetElapsedTime(last, now).TotalSeconds;
             var elapsed = Stopwatch.GetElapsedTime(began, now).TotalSeconds;
             var note = !options.IsFill && elapsed < options.WarmUp.TotalSeconds ? " (warm-up)" : string.Empty;
             await options.Progress.WriteLineAsync(
                 string.Create(CultureInfo.InvariantCulture, $"  {elapsed,5:F0} s {rate,12:N0}/s{note}")).ConfigureAwait(false);
-            (last, before) = (now, operations);
+            last = now;
+            before = operations;
         }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class HistoryReport
                 UndecidedKeys.Add(key);
         }
 
-        // Any store explains reads of keys that were never written.
+        // A history without an acknowledged write would pass the check even if the store lost every write.
         if (history.All(static operation => operation.IsUnknown || operation.Kind == OperationKind.Get))
             Gaps.Add("No write to a shared key was acknowledged, so the history proves nothing.");
     }

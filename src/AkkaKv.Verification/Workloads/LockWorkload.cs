@@ -58,7 +58,8 @@ internal sealed class LockWorkload : IAsyncDisposable
             // The hash tag keeps a lock and its fencing counter in one slot.
             var key = string.Create(CultureInfo.InvariantCulture, $"{{{_name}-lock-{random.Next(Locks)}}}");
             var value = string.Create(CultureInfo.InvariantCulture, $"{number}.{attempt}");
-            var (acquirer, releaser) = (connections[random.Next(connections.Count)], connections[random.Next(connections.Count)]);
+            var acquirer = connections[random.Next(connections.Count)];
+            var releaser = connections[random.Next(connections.Count)];
             await HoldLockAsync(acquirer, releaser, number, key, value, random);
             await Task.Delay(RetryDelay, CancellationToken.None);
         }

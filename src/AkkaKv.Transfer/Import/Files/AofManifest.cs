@@ -18,7 +18,8 @@ internal static partial class AofManifest
         foreach (var line in File.ReadLines(manifest).Where(static line => line.Trim() is not ("" or ['#', ..])))
         {
             var tokens = Token().Matches(line).Select(static token => Unquote(token.Value)).ToList();
-            var (name, type) = (ValueOf(tokens, "file"), ValueOf(tokens, "type"));
+            var name = ValueOf(tokens, "file");
+            var type = ValueOf(tokens, "type");
             if (name is null || name != Path.GetFileName(name) || type is not ("b" or "i" or "h"))
                 throw new IOException($"{manifest} has an invalid line: {line}");
             if (type != "h") // A history file has been replaced by a rewrite.

@@ -56,7 +56,8 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     {
         input.BeginChecksum();
         ReadHeader();
-        var (database, expireAt) = (0, Item.NoExpiry);
+        var database = 0;
+        var expireAt = Item.NoExpiry;
         for (byte code; (code = input.ReadByte()) != (byte)Opcode.End;)
         {
             switch ((Opcode)code)
@@ -102,7 +103,8 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
                 sink.AddLibrary(ReadString());
                 break;
             case Opcode.Aux:
-                var (name, value) = (ReadString(), ReadString());
+                var name = ReadString();
+                var value = ReadString();
                 PrecedesCommands |= (name.Is("aof-preamble") || name.Is("aof-base")) && value.Is("1");
                 IsShard |= name.Is("slot-info");
                 sink.Translator.ReadHeaderField(name, value.Span);

@@ -65,13 +65,15 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
 
     private void LoadKeys(int database, IReadOnlyList<RespValue> keys)
     {
-        var (dump, expiry) = (Arg.Of("DUMP"), Arg.Of(_hasExpireTime ? "PEXPIRETIME" : "PTTL"));
+        var dump = Arg.Of("DUMP");
+        var expiry = Arg.Of(_hasExpireTime ? "PEXPIRETIME" : "PTTL");
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var replies = source.Pipeline(
             [.. keys.SelectMany(IEnumerable<ReadOnlyMemory<byte>[]> (key) => [[dump, key.Bytes], [expiry, key.Bytes]])]);
         for (var i = 0; i < keys.Count; i++)
         {
-            var (payload, time) = (replies[2 * i], source.Require("to report an expiry", replies[(2 * i) + 1]).Integer);
+            var payload = replies[2 * i];
+            var time = source.Require("to report an expiry", replies[(2 * i) + 1]).Integer;
             if (payload.IsNull || time == -2)
                 continue; // The key has been deleted or has expired since SCAN.
             var key = new SourceKey(database, keys[i].Bytes, time < 0 ? Item.NoExpiry : _hasExpireTime ? time : now + time);

@@ -115,7 +115,8 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
     /// <summary>Returns each element once, although a scan may repeat it.</summary>
     private List<RespValue[]> Scan(string command, int step)
     {
-        var (elements, cursor) = (new Dictionary<string, RespValue[]>(), "0");
+        var elements = new Dictionary<string, RespValue[]>();
+        var cursor = "0";
         do
         {
             if (Call(command, cursor, "COUNT", $"{ElementsPerRead}").Items is not [var next, var page] || page.Items.Count % step != 0)

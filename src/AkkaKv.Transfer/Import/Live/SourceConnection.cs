@@ -112,7 +112,8 @@ internal sealed class SourceConnection : IDisposable
     /// <summary>Uses AUTH, which every version has. Redis 5 knows only the form without a user name.</summary>
     private void Authenticate()
     {
-        var (user, password) = (Address.User ?? Credentials.DefaultUser, Address.Password ?? "");
+        var user = Address.User ?? Credentials.DefaultUser;
+        var password = Address.Password ?? "";
         if (user == Credentials.DefaultUser && password.Length == 0)
             return;
         var reply = Call(new Credentials(user, password).ToAuthCommand());

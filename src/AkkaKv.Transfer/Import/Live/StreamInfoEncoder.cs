@@ -36,7 +36,8 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
     /// <summary>Writes a node that holds one entry.</summary>
     private void WriteNode(RespValue entry)
     {
-        var (pack, fields) = (new ListPackWriter(), At(entry, 1).Items);
+        var pack = new ListPackWriter();
+        var fields = At(entry, 1).Items;
 
         // One live entry, no deleted ones, no shared field names, a terminator; then the entry's flags and its distance from the node's id.
         foreach (var number in (ReadOnlySpan<long>)[1, 0, 0, 0, 0, 0, 0, fields.Count / 2])

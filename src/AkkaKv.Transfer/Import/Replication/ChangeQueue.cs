@@ -30,7 +30,8 @@ internal sealed class ChangeQueue : IDisposable
                 Monitor.Wait(_units, timeout);
             if (_units.Count == 0 && _failure is not null)
                 throw new IOException(_failure.Message, _failure);
-            var (taken, before) = (new List<ReceivedUnit>(), _bytes);
+            var taken = new List<ReceivedUnit>();
+            var before = _bytes;
             while (before - _bytes < bytesMax && _units.TryDequeue(out var unit))
             {
                 taken.Add(unit);

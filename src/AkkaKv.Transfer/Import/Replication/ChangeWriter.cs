@@ -112,7 +112,9 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
             }
             catch (ServerLostException lost)
             {
-                (_isWatching, isInDoubt, problem) = (false, true, lost.Message);
+                _isWatching = false;
+                isInDoubt = true;
+                problem = lost.Message;
             }
 
             if (Stopwatch.GetElapsedTime(started) > RetryTimeout)
@@ -145,14 +147,19 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
     /// <summary>Returns the commands between MULTI and EXEC.</summary>
     private List<SourceChange> BuildTransaction(List<SourceChange> changes)
     {
-        var (steps, database) = (new List<SourceChange>(), MarkerDatabase);
+        var steps = new List<SourceChange>();
+        var database = MarkerDatabase;
         if (changes.Any(static change => change.Command[0].Is("SWAPDB"))) // It would carry the marker to another database.
             changes = [new SourceChange(MarkerDatabase, Arg.Command("DEL", _marker)), .. changes];
         var setMarker = Arg.Command("SET", _marker, $"{_sequence + 1}", "PX", MarkerLifetimeMilliseconds);
         foreach (var change in changes.Append(new SourceChange(MarkerDatabase, setMarker)))
         {
             if (change.Database != database)
-                steps.Add(new SourceChange(database = change.Database, Select(database)));
+            {
+                database = change.Database;
+                steps.Add(new SourceChange(database, Select(database)));
+            }
+
             steps.Add(change);
         }
 

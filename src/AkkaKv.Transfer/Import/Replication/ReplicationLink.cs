@@ -57,7 +57,8 @@ internal sealed class ReplicationLink : IDisposable
             var reply = ReadLine();
             if (reply.Split(' ') is not ["+FULLRESYNC", var id, var digits] || !TryParse(digits, out var offset))
                 throw new IOException($"The source {Address} refused PSYNC: {reply.TrimStart('-')}. Import without --follow.");
-            (_replicationId, SnapshotOffset) = (id, offset);
+            _replicationId = id;
+            SnapshotOffset = offset;
             _heartbeat.Change(HeartbeatInterval, HeartbeatInterval);
             _changes = new ChangeReader(_source.Input, ReadSnapshot(sink).StreamDatabase);
             _offsetBase = offset - _source.Input.Offset;
@@ -122,10 +123,12 @@ internal sealed class ReplicationLink : IDisposable
     /// <summary>A snapshot from disk is preceded by its length. A diskless one is preceded and followed by a random mark.</summary>
     private RdbFile ReadSnapshot(ImportSink sink)
     {
-        var (header, input) = (ReadLine(), _source.Input);
+        var header = ReadLine();
+        var input = _source.Input;
         if (!header.StartsWith('$'))
             throw new IOException($"The source {Address} sent no snapshot: {header.TrimStart('-')}");
-        var (snapshot, start) = (new RdbFile(input, sink) { PrecedesCommands = true }, input.Offset);
+        var snapshot = new RdbFile(input, sink) { PrecedesCommands = true };
+        var start = input.Offset;
         snapshot.Load();
         var isComplete = header.StartsWith(EndMarkPrefix, StringComparison.Ordinal)
             ? header == EndMarkPrefix + Encoding.UTF8.GetString(input.ReadBytes(header.Length - EndMarkPrefix.Length).Span)

@@ -199,7 +199,9 @@ internal ref struct SavedIndexReader
 
         var name = ReadText();
         var path = (_version >= WithPaths ? ReadOptionalPath() : null) ?? new DocumentPath(name, null);
-        var (type, bits, options) = ((SavedType)_fields.ReadInteger(), _fields.ReadInteger(), FieldOptions.None);
+        var type = (SavedType)_fields.ReadInteger();
+        var bits = _fields.ReadInteger();
+        var options = FieldOptions.None;
         foreach (var (bit, option) in FieldBits)
             options |= (bits & bit) != 0 ? option : FieldOptions.None;
         var field = new IndexField(ordinal, path, name, FieldKind.Numeric) { Options = options };
@@ -234,7 +236,8 @@ internal ref struct SavedIndexReader
 
     private VectorFormat ReadVectorFormat()
     {
-        var (blobBytes, algorithm) = (_fields.ReadInteger(), (SavedAlgorithm)_fields.ReadInteger());
+        var blobBytes = _fields.ReadInteger();
+        var algorithm = (SavedAlgorithm)_fields.ReadInteger();
         if (algorithm == SavedAlgorithm.Tiered)
         {
             algorithm = (SavedAlgorithm)_fields.ReadInteger();

@@ -122,7 +122,8 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
     {
         if (!_indexes.TryGetValue(KeyOf(name), out var known))
             return [];
-        var (added, altered) = (known with { Fields = [] }, known);
+        var added = known with { Fields = [] };
+        var altered = known;
         if (AddFields(arguments, ref added) is null && added.Fields.All(field => known.FindField(field.Name) is not null))
             return [];
         if (AddFields(arguments, ref altered) is { } problem)
