@@ -128,7 +128,6 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
 
         void Complete(S3Upload sent)
         {
-            sent.SendRest();
             try
             {
                 sent.Complete();

@@ -77,16 +77,11 @@ internal sealed class S3Upload : IDisposable
         }
     }
 
-    /// <summary>Sends the last part, and waits until it is stored.</summary>
-    public void SendRest()
+    /// <summary>Sends the last part and creates the object, unless one has appeared at its address meanwhile.</summary>
+    public void Complete()
     {
         SendPart(isLast: true);
         _send.GetAwaiter().GetResult();
-    }
-
-    /// <summary>Creates the object after <see cref="SendRest"/>, unless one has appeared at its address meanwhile.</summary>
-    public void Complete()
-    {
         _cancellation.ThrowIfCancellationRequested();
         MayBeComplete = true;
         try
