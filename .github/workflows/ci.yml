@@ -21,6 +21,8 @@ jobs:
       CI: true
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # .ci/packages builds an earlier release.
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
