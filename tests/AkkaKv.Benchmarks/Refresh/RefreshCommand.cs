@@ -12,7 +12,8 @@ internal static class RefreshCommand
 {
     public const string Help = """
         refresh [--resume DIRECTORY] [--root DIRECTORY] [--smoke]
-          Rewrites every table and chart of docs/performance.md, and the tables of README.md, in about half an hour on two cores.
+          Rewrites the tables and charts of docs/performance.md and README.md, except those of JSON, search and vectors, in about half
+          an hour on two cores.
           Requires redis-server, valkey-server, etcd, chrt and taskset on the PATH. If a part fails, no document changes.
           --resume takes the finished parts from the directory that a run has printed, and measures only the others.
           --root names another directory with README.md and docs. --smoke runs each part at a tiny size, and requires --root.
