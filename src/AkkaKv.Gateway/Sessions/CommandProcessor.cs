@@ -7,6 +7,7 @@ using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Resp;

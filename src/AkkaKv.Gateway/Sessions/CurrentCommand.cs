@@ -3,11 +3,10 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
-using AkkaKv.Gateway.Cursors;
-using AkkaKv.Gateway.Graphs;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Resp;
 

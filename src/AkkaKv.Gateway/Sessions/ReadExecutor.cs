@@ -9,7 +9,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
-using AkkaKv.Gateway.Shards;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Transactions;
 
 namespace AkkaKv.Gateway.Sessions;

@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Commands.Introspection;
-using AkkaKv.Gateway.Cursors;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Tests.Routing;
 using AkkaKv.Resp;
 

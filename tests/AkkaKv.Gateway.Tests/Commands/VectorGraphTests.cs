@@ -1,6 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Search;
-using AkkaKv.Gateway.Graphs;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Commands;

@@ -1,8 +1,9 @@
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Sessions;
 
-namespace AkkaKv.Gateway.Sessions;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>The wait of a query for an index that this server is building or updating (rule R34). Used on the loop's thread.</summary>
 internal sealed class IndexWait

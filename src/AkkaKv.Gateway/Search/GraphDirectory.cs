@@ -1,6 +1,6 @@
 using AkkaKv.Core.Search;
 
-namespace AkkaKv.Gateway.Graphs;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>
 /// The directory of a server's saved graphs. It is created for the first one. A file that a crash has left incomplete fails its checksum.

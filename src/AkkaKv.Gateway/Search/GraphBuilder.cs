@@ -3,7 +3,7 @@ using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Search;
 
-namespace AkkaKv.Gateway.Graphs;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>
 /// Runs the thread that keeps a server's vector graphs up to date (rule R35). The thread exists only while there are graphs or their files.

@@ -5,7 +5,7 @@ using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Gateway.Cursors;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>The FT.CURSOR subcommands. The id alone names a cursor, which outlives its index.</summary>
 internal static class CursorCommands

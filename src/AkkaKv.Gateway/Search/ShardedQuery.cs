@@ -5,7 +5,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Gateway.Shards;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>
 /// One client's query while it asks the shards: sends the rounds of a <see cref="PartCollector"/>. Replies arrive on any thread, while the

@@ -2,7 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Gateway.Graphs;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>
 /// Holds back one client's writes of vectors while this server's graph is far behind them (rule R35), so that queries stay fast. No other

@@ -4,7 +4,7 @@ using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Gateway.Cursors;
+namespace AkkaKv.Gateway.Search;
 
 /// <summary>The open cursors of FT.AGGREGATE at this server. They are not replicated. Callable from any thread.</summary>
 /// <param name="charge">The memory of their results.</param>
