@@ -1,14 +1,8 @@
-using System.Diagnostics;
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Akka.Actor;
+using Akka.Event;
 using AkkaKv.Core;
-using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
-using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
@@ -23,184 +17,143 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
-using AkkaKv.Polling;
-using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The state that all clients of a gateway share: the replica, the settings, and the gateway's services.</summary>
+/// <summary>
+/// The composition root of a gateway: creates the services that all clients share, and has no logic or state of its own. A service, or a
+/// part of a client's session, takes the services that it uses as constructor parameters. They are looked up here only to assemble a
+/// session, and by the gateway's actors, the host and the static handlers of commands.
+/// </summary>
 internal sealed class GatewayContext
 {
-    private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly GatewaySettings[] _settingsByLevel;
-
-    /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
-    private GatewaySettings? _finalSettings;
-
-    private long _partBytes;
-
-    public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue, IGraphFiles? graphFiles = null)
+    /// <param name="publisher">The address of the <see cref="PublicationActor"/>.</param>
+    public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue, ICanTell publisher, ILoggingAdapter log)
     {
-        (View, KeyValue, Time) = (view, keyValue, settings.Time);
-        Clients = new ClientRegistry(Time);
-        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Features.At(level)))];
-        UsersMonitor = new UsersMonitor(view, keyValue, 2 * settings.RequestTimeout);
-        ClientMemory = new ClientMemory(settings, Clients);
+        Settings = settings;
+        View = view;
+        KeyValue = keyValue;
+        Limits = new RequestLimits(settings, view);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
-        Backups = new BackupService(keyValue, Time);
-        Cursors = new CursorTable(new TableCharge(ClientMemory, settings.LargeReadLimits.MemoryBytes / 4));
-        Denials = new DenialLog(new TableCharge(ClientMemory));
+        Run = new ServerRun();
+        Statistics = new ServerStatistics();
+
+        Clients = new ClientRegistry(settings.Time);
+        ClientMemory = new ClientMemory(settings, Clients);
+        UsersMonitor = new UsersMonitor(view, keyValue, settings);
+        Denials = new DenialLog(new TableCharge(ClientMemory), Statistics);
         SlowLog = new SlowLog(new TableCharge(ClientMemory));
-        Graphs = new GraphCache(GraphRules.Default, graphFiles, settings.Heap);
+        Latency = new LatencyLog();
+
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue, ClientMemory);
         Receipts = new Receipts(view, Publications, settings.PeerMessageWait, settings.Heap);
         CrossShardMessages = new CrossShardMessages(settings, view, Channels, Receipts);
+        ScriptMessages = new ScriptMessages(Channels, CrossShardMessages, publisher);
         ShardChannels = new ShardChannelMonitor(view, Channels);
-        Log = new RecentLog(view);
-        Scripts = new ScriptEncoder(this);
-        Definitions = new DefinitionForwarder(settings, view);
+        Notifier = new KeyspaceNotifier(Runtime, Channels, publisher);
+        TrackedKeys = new TrackedKeys(Clients, Channels, publisher);
+
+        BlockedClients = new BlockedClientRegistry();
         AbsentKeys = new AbsentKeyMonitor(view);
+        Scripts = new ScriptEncoder(settings, view, Channels);
+        RecentLog = new RecentLog(view);
+        ExpensiveReads = new ConcurrencyLimiter(Math.Max(1, Environment.ProcessorCount / 2));
+        LargeReads = new ConcurrencyLimiter(1);
+
+        Definitions = new DefinitionForwarder(settings, view);
+        Backups = new BackupService(keyValue, settings.Time);
+        Search = new SearchService(settings, view, ClientMemory, log);
+        Sentinel = new SentinelService(settings, view, Topology, Clients, ClientMemory, Channels, Publications);
         settings.Statistics.Attach(this);
     }
 
-    /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
-    public GatewaySettings Settings => _finalSettings ?? FindSettings();
+    /// <summary>The startup settings. For the size limits that apply now, see <see cref="Limits"/>.</summary>
+    public GatewaySettings Settings { get; }
 
-    /// <summary>The settings, with the size limits of the highest feature level.</summary>
-    public GatewaySettings NewestSettings => _settingsByLevel[^1];
+    public IReplicaView View { get; }
 
-    /// <inheritdoc cref="GatewaySettings.Time"/>
-    public TimeProvider Time { get; }
+    /// <summary>The replica's actor.</summary>
+    public IActorRef KeyValue { get; }
 
-    /// <summary>The current <see cref="Time"/> in milliseconds. A connection uses the time of its loop, which is cheaper to read.</summary>
-    public long Now => Time.GetMilliseconds();
+    public RequestLimits Limits { get; }
 
     public RuntimeSettings Runtime { get; }
 
     public ServerTopology Topology { get; }
 
-    public BackupService Backups { get; }
+    public ServerRun Run { get; }
 
-    public CursorTable Cursors { get; }
-
-    public GraphCache Graphs { get; }
-
-    /// <summary>The limit of the parts that queries have received from shards. Merging them needs as much again.</summary>
-    public long PartBytesMax => Math.Min(Settings.LargeReadLimits.MemoryBytes, ClientMemory.ReservableBytes / 2);
-
-    /// <summary>The most memory that the replica gives one command, beside the current data.</summary>
-    public long CommandBytesMax =>
-        Math.Min(Settings.LargeReadLimits.MemoryBytes, Settings.Heap.Limit.CommandBytesBeside(Settings.Heap.UsedOf(HeapShare.Data)));
+    public ServerStatistics Statistics { get; }
 
     public ClientRegistry Clients { get; }
 
-    public UsersMonitor UsersMonitor { get; }
-
     public ClientMemory ClientMemory { get; }
 
-    public IReplicaView View { get; }
+    public UsersMonitor UsersMonitor { get; }
 
-    /// <summary>The log, for clients that read the change stream.</summary>
-    public ILogView Log { get; }
-
-    public IActorRef KeyValue { get; }
-
-    /// <summary>The ACL users: the replicated list, or the configured one until an ACL command changes it.</summary>
-    public UserList Users => View.State.Users ?? Settings.Users;
-
-    /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
-    public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
-
-    /// <summary>The entries of ACL LOG.</summary>
     public DenialLog Denials { get; }
 
-    /// <summary>The subscriptions of this server's clients.</summary>
+    public SlowLog SlowLog { get; }
+
+    public LatencyLog Latency { get; }
+
     public Channels Channels { get; }
 
-    /// <summary>The published messages that are forwarded to the other servers.</summary>
+    public Monitors Monitors { get; }
+
     public Publications Publications { get; }
 
     public Receipts Receipts { get; }
 
-    /// <summary>The delivery of the messages that scripts publish. Null until the gateway has started.</summary>
-    public ScriptMessages? ScriptMessages { get; set; }
-
     public CrossShardMessages CrossShardMessages { get; }
+
+    public ScriptMessages ScriptMessages { get; }
 
     public ShardChannelMonitor ShardChannels { get; }
 
-    /// <summary>The scripts known to write keys that they do not declare.</summary>
-    public UndeclaredKeyScripts WideScripts { get; } = new();
+    public KeyspaceNotifier Notifier { get; }
+
+    public TrackedKeys TrackedKeys { get; }
+
+    public BlockedClientRegistry BlockedClients { get; }
+
+    public AbsentKeyMonitor AbsentKeys { get; }
 
     public ScriptEncoder Scripts { get; }
 
-    public DefinitionForwarder Definitions { get; }
-
-    /// <summary>The watched keys that were absent at WATCH.</summary>
-    public AbsentKeyMonitor AbsentKeys { get; }
-
-    /// <summary>The clients that are blocked on keys.</summary>
-    public BlockedClientRegistry BlockedClients { get; } = new();
-
-    /// <summary>The counters that INFO reports.</summary>
-    public ServerStatistics Statistics { get; } = new();
-
-    public SlowLog SlowLog { get; }
-
-    public LatencyLog Latency { get; } = new();
-
-    /// <summary>The clients that run MONITOR.</summary>
-    public Monitors Monitors { get; }
+    public RecentLog RecentLog { get; }
 
     /// <summary>Limits reads that may take 100 ms or more to half of the CPUs, which leaves the rest for other clients.</summary>
-    public ConcurrencyLimiter ExpensiveReads { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
+    public ConcurrencyLimiter ExpensiveReads { get; }
 
     /// <summary>Admits reads that exceed the ordinary budget. Each may take seconds, so they run one at a time, as in Redis.</summary>
-    public ConcurrencyLimiter LargeReads { get; } = new(1);
+    public ConcurrencyLimiter LargeReads { get; }
 
-    /// <summary>Admits the queries whose parts have found no room. A permit lasts for one round and the merge.</summary>
-    public ConcurrencyLimiter LargeQueries { get; } = new(1);
+    public DefinitionForwarder Definitions { get; }
 
-    /// <summary>The listening port, once the gateway is bound.</summary>
-    public int Port { get; set; }
+    public BackupService Backups { get; }
 
-    /// <summary>The sentinel; it is set before the first client is accepted.</summary>
-    public SentinelService? Sentinel { get; set; }
+    public SearchService Search { get; }
 
-    /// <summary>The <c>run_id</c> of INFO: 40 random hexadecimal digits that identify this run of the server.</summary>
-    public string RunId { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));
+    public SentinelService Sentinel { get; }
 
-    public TimeSpan Uptime => Stopwatch.GetElapsedTime(_started);
-
-    /// <summary>The publisher of keyspace notifications. Null until the gateway has started.</summary>
-    public KeyspaceNotifier? Notifier { get; set; }
-
-    /// <summary>The tracking table for client-side caching. Null until the gateway has started.</summary>
-    public TrackedKeys? TrackedKeys { get; set; }
-
-    /// <summary>Returns the error for a request that is invalid under the current limits and feature level; otherwise null.</summary>
-    public string? Validate(Operation operation, RequestArguments arguments) =>
-        operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Features);
-
-    /// <summary>Counts the memory of the parts that queries have received from shards, and returns the sum.</summary>
-    public long AddPartBytes(long change)
+    public ClientState CreateClient(IClientConnection connection, EndPoint? remote, EndPoint? local)
     {
-        ClientMemory.Keep(change);
-        return Interlocked.Add(ref _partBytes, change);
+        var now = Settings.Now;
+        var isSentinel = Sentinel.ListensAt(local);
+        var channels = isSentinel ? Sentinel.Channels : Channels;
+        return new(connection, Clients.NextId(), remote, local, Settings, Runtime, Statistics, channels, Monitors)
+        {
+            ConnectedAt = now,
+            IsSentinel = isSentinel,
+            Authentication = new Authentication(Settings, View, UsersMonitor, now, isOptional: isSentinel),
+            Blocking = new BlockingState(Settings, View, BlockedClients, connection),
+            Memory = new MemoryCharge(ClientMemory),
+        };
     }
 
-    /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
-    public void BroadcastNotifiedEvents() =>
-        Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(Runtime.NotifiedEvents.Text));
-
-    public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint?.Port;
-
-    private GatewaySettings FindSettings()
-    {
-        var level = View.State.Level;
-        return level < FeatureLevel.Current ? _settingsByLevel[level] : _finalSettings = NewestSettings;
-    }
+    public TransactionQueue CreateTransaction() => new(View, Limits, ClientMemory, AbsentKeys, Scripts);
 }

@@ -176,6 +176,9 @@ internal sealed record GatewaySettings
     /// </summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The current <see cref="Time"/> in milliseconds. A connection uses the time of its loop, which is cheaper to read.</summary>
+    public long Now => Time.GetMilliseconds();
+
     /// <summary>The object through which the gateway exposes its statistics.</summary>
     public GatewayFigures Statistics { get; init; } = new();
 

@@ -11,11 +11,8 @@ using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.InProcess;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
-using AkkaKv.Gateway.Search;
-using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
-using AkkaKv.Gateway.Tracking;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
@@ -46,7 +43,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly List<Socket> _listeners = [];
     private readonly InProcessClients _inProcess;
     private readonly PrimaryAnnouncer _primaries;
-    private readonly GraphBuilder _graphBuilder;
+    private readonly PublisherAddress _publisher = new();
     private readonly MemorySweeper _memory;
     private readonly AccessSweeper _access;
     private readonly ConditionLog _conditions;
@@ -61,12 +58,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// </summary>
     public TcpGatewayActor(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
-        var graphFiles = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => _log.Warning("{0}", problem)) : null;
-        _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
-        _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
-        _memory = new MemorySweeper(_gateway);
-        _access = new AccessSweeper(_gateway);
-        _conditions = new ConditionLog(_gateway, _log);
+        _gateway = new GatewayContext(settings, view, keyValue, _publisher, _log);
+        _memory = new MemorySweeper(_gateway.View, _gateway.ClientMemory, _gateway.SlowLog, _gateway.TrackedKeys, _gateway.Search);
+        _access = new AccessSweeper(_gateway.Settings, _gateway.View, _gateway.UsersMonitor);
+        _conditions = new ConditionLog(view, status => ClusterCondition.SeenBy(status, _gateway), _log);
         settings.Heap.EvictClients = _memory.Sweep;
         _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
@@ -75,7 +70,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _handshakes = new PendingHandshakes(
             settings, _gateway.ClientMemory,
             (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
-        _inProcess = new InProcessClients(_gateway, _onConnectionEnded);
+        _inProcess = new InProcessClients(_gateway.Clients, CreateConnection);
         Receive<Accepted>(OnAccepted);
         Receive<GatewayMessage.Connect>(OnConnect);
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
@@ -117,9 +112,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             endpoint = Listen(_gateway.Settings.Endpoint);
             var sentinel = _gateway.Settings.SentinelEndpoint;
-            _gateway.Sentinel = new SentinelService(_gateway, sentinel is null ? null : Listen(sentinel));
+            _gateway.Sentinel.Endpoint = sentinel is null ? null : Listen(sentinel);
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
-            _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable, _gateway.Time);
+            _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable, _gateway.Settings.Time);
             foreach (var loop in _loops.All)
                 loop.OnOutOfMemory = _gateway.Settings.OnOutOfMemory;
             _gateway.Statistics.Loops = _loops;
@@ -133,9 +128,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _gateway.Port = endpoint.Port;
+        _gateway.Run.Port = endpoint.Port;
         _bound = new GatewayMessage.Bound(endpoint);
-        AddChangeListeners(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
+        _publisher.Actor = Context.ActorOf(PublicationActor.Props(_gateway), "publications");
+        AddChangeListeners();
         foreach (var listener in _listeners)
             _ = AcceptAsync(listener, Self);
         Timers.StartPeriodicTimer(nameof(SweepTick), new SweepTick(), SweepInterval);
@@ -155,18 +151,15 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _inProcess.AbortAll();
         _gateway.Definitions.Dispose();
         _loops?.Stop();
-        _graphBuilder.Stop();
+        _gateway.Search.Stop();
     }
 
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
-    private void AddChangeListeners(IActorRef publisher)
+    private void AddChangeListeners()
     {
-        _gateway.Notifier = new KeyspaceNotifier(_gateway.Runtime, _gateway.Channels, publisher);
-        _gateway.TrackedKeys = new TrackedKeys(_gateway.Clients, _gateway.Channels, publisher);
         _changeListeners = [_gateway.Notifier, _gateway.TrackedKeys, _gateway.BlockedClients, _gateway.AbsentKeys, _gateway.ShardChannels];
         foreach (var listener in _changeListeners)
             _gateway.View.Changes.Add(listener);
-        _gateway.ScriptMessages = new ScriptMessages(_gateway.Channels, _gateway.CrossShardMessages, publisher);
         _gateway.View.Changes.Subscribers = _gateway.ScriptMessages;
     }
 
@@ -274,9 +267,11 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         completed.Handshake.End(rejection);
     }
 
+    private ClientConnection CreateConnection(ClientLoop loop, IncomingClient client) => new(_gateway, loop, client, _onConnectionEnded);
+
     private void Serve(ClientLoop loop, IncomingClient client)
     {
-        var connection = new ClientConnection(_gateway, loop, client, _gateway.Clients.NextId(), _onConnectionEnded);
+        var connection = CreateConnection(loop, client);
         _connections[connection.Client.Id] = connection;
         _gateway.Clients.Add(connection.Client);
         _admission.Add(connection.Client);
@@ -334,11 +329,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnSweep()
     {
-        var now = _gateway.Now;
+        var now = _gateway.Settings.Now;
         _handshakes.EndExpired();
         _inProcess.Sweep(now);
-        _gateway.Cursors.Expire(now);
-        _graphBuilder.Check();
+        _gateway.Search.Sweep(now);
         var summary = default(ClientSummary);
         foreach (var connection in _connections.Values)
         {
@@ -364,7 +358,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         if (_gateway.Sentinel is not { IsInUse: true } sentinel)
             return;
-        sentinel.Multiplexers.Check(sentinel.Refresh(), _gateway.Now);
+        sentinel.Multiplexers.Check(sentinel.Refresh(), _gateway.Settings.Now);
         if (!sentinel.Channels.IsEmpty)
             Timers.StartSingleTimer(nameof(RefreshSentinel), new RefreshSentinel(), LeaderCheckInterval);
     }
@@ -374,7 +368,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _drainRequester = Sender;
         StopAccepting();
         SignalAll(ClientSignals.Drain);
-        _leaderSeenAt = _gateway.Now;
+        _leaderSeenAt = _gateway.Settings.Now;
         Timers.StartSingleTimer(nameof(DrainExpired), new DrainExpired(), drain.Within);
         Timers.StartPeriodicTimer(nameof(CheckLeader), new CheckLeader(), LeaderCheckInterval);
         ReplyIfDrained();
@@ -383,7 +377,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <summary>Fails the pending requests of a drain if there is no leader, because nothing can commit without one.</summary>
     private void OnCheckLeader()
     {
-        var now = _gateway.Now;
+        var now = _gateway.Settings.Now;
         if (_gateway.View.Status.Leader is not null)
             _leaderSeenAt = now;
         if (now - _leaderSeenAt < LeaderlessMilliseconds)

@@ -85,7 +85,7 @@ internal sealed class GatewayFixture : IDisposable
     /// <summary>Advances the <see cref="TestClock"/> of the settings, and returns once the gateway has checked its deadlines.</summary>
     public void Advance(TimeSpan time)
     {
-        Assert.IsType<TestClock>(Context.Time).Advance(time);
+        Assert.IsType<TestClock>(Context.Settings.Time).Advance(time);
         Sweep();
     }
 

@@ -41,9 +41,9 @@ internal static class AccessCommands
             static (context, _) => context.ReplyOkOrError(WriteFile(context)), isSlow: static (_, _) => true),
         new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
         new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
-            static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.ToString()))),
+            static (context, _) => WriteLines(context, context.Gateway.UsersMonitor.Users.Users.Select(static user => user.ToString()))),
         new("server", "ACL|USERS", "Returns the names of all users.", AdminFlags,
-            static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.Name))),
+            static (context, _) => WriteLines(context, context.Gateway.UsersMonitor.Users.Users.Select(static user => user.Name))),
         new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, WithOneOption(Log)),
         new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", AdminFlags, DryRun),
         new("server", "ACL|WHOAMI", "Returns the user name of this connection.", BaseFlags | CommandFlags.NoScript,
@@ -68,10 +68,10 @@ internal static class AccessCommands
             handler(context, arguments);
     };
 
-    private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Gateway.Settings.Users);
+    private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Settings.Users);
 
     private static string ArgumentOf(CommandContext context, UserList users) =>
-        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Features));
+        Encoding.Latin1.GetString(UserArgument.Encode(users, context.View.State.Features));
 
     private static string[] From(RequestArguments arguments, int index)
     {
@@ -117,7 +117,7 @@ internal static class AccessCommands
     private static string? ReadFile(CommandContext context, out UserList users)
     {
         users = UserList.Open;
-        if (context.Gateway.Settings.UsersFile is not { } file)
+        if (context.Settings.UsersFile is not { } file)
             return NoFile;
         try
         {
@@ -132,9 +132,9 @@ internal static class AccessCommands
 
     private static string? WriteFile(CommandContext context)
     {
-        if (context.Gateway.Settings.UsersFile is not { } file)
+        if (context.Settings.UsersFile is not { } file)
             return NoFile;
-        if (AclFile.Format(context.Gateway.Users, out var text) is { } problem)
+        if (AclFile.Format(context.Gateway.UsersMonitor.Users, out var text) is { } problem)
             return $"ERR {file} was not changed: {problem}";
         try
         {
@@ -152,7 +152,7 @@ internal static class AccessCommands
     private static void GetUser(CommandContext context, RequestArguments arguments)
     {
         var replies = context.Replies;
-        if (context.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+        if (context.Gateway.UsersMonitor.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
         {
             replies.Null();
             return;
@@ -213,7 +213,7 @@ internal static class AccessCommands
         var entries = context.Gateway.Denials.Take(count);
         context.Replies.Array(entries.Length);
         foreach (var entry in entries)
-            Describe(context.Replies, entry, context.Gateway.View.UnixMicroseconds / 1000);
+            Describe(context.Replies, entry, context.View.UnixMicroseconds / 1000);
     }
 
     private static void Describe(ReplyWriter replies, DenialLog.DenialEntry entry, long now)
@@ -235,7 +235,7 @@ internal static class AccessCommands
     private static void DryRun(CommandContext context, RequestArguments arguments)
     {
         var request = arguments.From(3);
-        if (context.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+        if (context.Gateway.UsersMonitor.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
             context.Replies.Error($"ERR User '{Errors.Quote(arguments[2])}' not found");
         else if (CommandTable.Find(request) is not { } command)
             context.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");

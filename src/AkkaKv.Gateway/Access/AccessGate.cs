@@ -13,7 +13,8 @@ namespace AkkaKv.Gateway.Access;
 /// time. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 internal sealed class AccessGate(
-    GatewayContext gateway, ClientState client, ILoopResources loop, RequestCursor requests, ProcessorWaits waits, ReplicaCall call)
+    IReplicaView view, UsersMonitor usersMonitor, ClientState client, ILoopResources loop, RequestCursor requests, ProcessorWaits waits,
+    ReplicaCall call)
 {
     /// <summary>A command that has been blocked or paused for longer is checked again, as are those behind it.</summary>
     private const long ValidityMilliseconds = 500;
@@ -47,7 +48,7 @@ internal sealed class AccessGate(
     {
         _isOpen = false;
         call.ForgetReadIndex();
-        if (loop.Now - _knownAt > ValidityMilliseconds || (_known == UsersState.Current && gateway.View.State.AreUsersChanging))
+        if (loop.Now - _knownAt > ValidityMilliseconds || (_known == UsersState.Current && view.State.AreUsersChanging))
             _known = UsersState.Unconfirmed;
     }
 
@@ -55,7 +56,7 @@ internal sealed class AccessGate(
     public void OnRead(ReplyStatus status)
     {
         var isServed = status == ReplyStatus.Committed;
-        gateway.UsersMonitor.OnRead(isServed);
+        usersMonitor.OnRead(isServed);
         (_readStatus, _knownAt) = (status, loop.Now);
         _known = isServed ? UsersState.Current : _isReadBrief ? UsersState.Outdated : UsersState.Unavailable;
         if (isServed)
@@ -91,22 +92,22 @@ internal sealed class AccessGate(
                 Error = moved;
                 return null;
             case AccessStep.Refuse:
-                Error = StatusErrors.For(_readStatus, gateway.View);
+                Error = StatusErrors.For(_readStatus, view);
                 return null;
             default:
                 _isReadBrief = step == AccessStep.ReadBriefly;
-                return waits.Synchronize(Continuation.AfterUsersRead, gateway.UsersMonitor.Scope, _isReadBrief);
+                return waits.Synchronize(Continuation.AfterUsersRead, usersMonitor.Scope, _isReadBrief);
         }
     }
 
     private UsersState StateFor(CommandSpec command, RequestArguments arguments)
     {
         // No change of users affects the embedding application.
-        if (client.Authentication.IsPermanent && gateway.UsersMonitor.HasCaughtUp)
+        if (client.Authentication.IsPermanent && usersMonitor.HasCaughtUp)
             return UsersState.Current;
 
         // The Sentinel port must answer at once during a failover. Only its logins depend on the users.
-        var state = gateway.UsersMonitor.State;
+        var state = usersMonitor.State;
         return state == UsersState.Unconfirmed && client.IsSentinel && !IsLogin(command, arguments) ? UsersState.Outdated : state;
     }
 
@@ -119,7 +120,7 @@ internal sealed class AccessGate(
 
     /// <summary>A shard that has lost its majority still sends clients to the others.</summary>
     private string? FindRedirect(CommandSpec command, RequestArguments arguments) =>
-        gateway.UsersMonitor.HasCaughtUp && gateway.View.State.Shard is { } shard && command.Accepts(arguments.Count)
+        usersMonitor.HasCaughtUp && view.State.Shard is { } shard && command.Accepts(arguments.Count)
             ? CommandRouter.Locate(command, arguments, shard, client.MayCrossSlots, out _)
             : null;
 }

@@ -1,10 +1,11 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Access;
 
 /// <summary>Applies changes of users, and rule R36, to the clients that send no command. Used on the gateway actor's thread.</summary>
-internal sealed class AccessSweeper(GatewayContext gateway)
+internal sealed class AccessSweeper(GatewaySettings settings, IReplicaView view, UsersMonitor usersMonitor)
 {
     private UserList? _users;
 
@@ -13,14 +14,14 @@ internal sealed class AccessSweeper(GatewayContext gateway)
 
     public void Sweep(IEnumerable<ClientState> clients, long now)
     {
-        var monitor = gateway.UsersMonitor;
+        var monitor = usersMonitor;
 
         // As for requests, the time behind large commands does not count (rule R27).
-        var isBusy = gateway.View.Status is { HasLargeCommands: true, Ready: true };
+        var isBusy = view.Status is { HasLargeCommands: true, Ready: true };
         var unconfirmed = _unconfirmed is { } earlier && !isBusy && !monitor.IsConfirmedAfter(earlier.Probe)
             ? earlier
             : (Probe: monitor.LastProbe, Since: now);
-        var users = gateway.Users;
+        var users = usersMonitor.Users;
         var isOutdated = monitor.State == UsersState.Outdated;
         var needsProbe = false;
         foreach (var client in clients)
@@ -30,7 +31,7 @@ internal sealed class AccessSweeper(GatewayContext gateway)
                 client.Connection.Signal(ClientSignals.UsersChanged);
 
             var isSubscriber = (client.IsSubscriberOrMonitor || client.Tracker is not null) && !client.IsSentinel;
-            if (isSubscriber && now >= Deadline.After(Math.Max(unconfirmed.Since, client.ConnectedAt), gateway.Settings.RequestTimeout))
+            if (isSubscriber && now >= Deadline.After(Math.Max(unconfirmed.Since, client.ConnectedAt), settings.RequestTimeout))
                 client.Drop("it receives messages, and this server has been unable to check its permissions for request-timeout");
 
             // No write would wake a blocked command here. It is checked again, and fails if the server stays behind.

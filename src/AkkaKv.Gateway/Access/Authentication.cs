@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Sessions;
 
@@ -9,7 +10,9 @@ namespace AkkaKv.Gateway.Access;
 /// </summary>
 internal sealed class Authentication
 {
-    private readonly GatewayContext _gateway;
+    private readonly GatewaySettings _settings;
+    private readonly IReplicaView _view;
+    private readonly UsersMonitor _monitor;
     private readonly bool _isOptional;
 
     /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
@@ -29,20 +32,24 @@ internal sealed class Authentication
     private long _probe;
 
     /// <param name="isOptional">True if the client may stay unauthenticated, as on the Sentinel port.</param>
-    public Authentication(GatewayContext gateway, long connectedAt, bool isOptional)
+    public Authentication(GatewaySettings settings, IReplicaView view, UsersMonitor monitor, long connectedAt, bool isOptional)
     {
-        (_gateway, _isOptional, _unauthenticatedSince) = (gateway, isOptional, connectedAt);
-        _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
-        if (gateway.UsersMonitor.State != UsersState.Current)
+        _settings = settings;
+        _view = view;
+        _monitor = monitor;
+        _isOptional = isOptional;
+        _unauthenticatedSince = connectedAt;
+        _isOfDeployment = view.State.Shard?.HasDefinitions == true;
+        if (monitor.State != UsersState.Current)
             MarkProvisional();
-        SetLogin(gateway.ImplicitUser, passwordHash: null);
+        SetLogin(monitor.ImplicitUser, passwordHash: null);
     }
 
     /// <summary>True from a connect or a command under users that may be outdated, until the client is checked again (rule R36).</summary>
     public bool IsProvisional { get; private set; }
 
     /// <summary>True if the client is provisional, and the users have been found current since.</summary>
-    public bool CanBeConfirmed => IsProvisional && _gateway.UsersMonitor.IsConfirmedAfter(_probe);
+    public bool CanBeConfirmed => IsProvisional && _monitor.IsConfirmedAfter(_probe);
 
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; }
@@ -54,12 +61,12 @@ internal sealed class Authentication
     public bool IsPending => User is null && !_isOptional;
 
     /// <summary>The time by which the client must authenticate. Activity does not extend it.</summary>
-    public long LoginDeadline => IsPending ? Deadline.After(_unauthenticatedSince, _gateway.Settings.LoginDeadline) : Deadline.Never;
+    public long LoginDeadline => IsPending ? Deadline.After(_unauthenticatedSince, _settings.LoginDeadline) : Deadline.Never;
 
     /// <summary>True if the user was looked up in the server's current list.</summary>
-    public bool IsCurrent => ReferenceEquals(_users, _gateway.Users);
+    public bool IsCurrent => ReferenceEquals(_users, _monitor.Users);
 
-    public void MarkProvisional() => (_probe, IsProvisional) = (_gateway.UsersMonitor.LastProbe, !IsPermanent);
+    public void MarkProvisional() => (_probe, IsProvisional) = (_monitor.LastProbe, !IsPermanent);
 
     public void LogIn(User user, ReadOnlySpan<byte> password) => SetLogin(user, User.HashOf(password));
 
@@ -71,7 +78,7 @@ internal sealed class Authentication
     {
         if (User is not null)
             _unauthenticatedSince = now; // An unauthenticated client cannot extend its login timeout.
-        SetLogin(_gateway.ImplicitUser, passwordHash: null);
+        SetLogin(_monitor.ImplicitUser, passwordHash: null);
     }
 
     /// <summary>
@@ -87,21 +94,21 @@ internal sealed class Authentication
         var (wasOfDeployment, wasProvisional) = (_isOfDeployment, _isLoginProvisional);
         if (areUsersCurrent)
             IsProvisional = _isLoginProvisional = false;
-        _isOfDeployment = _gateway.View.State.Shard?.HasDefinitions == true;
-        _users = _gateway.Users;
+        _isOfDeployment = _view.State.Shard?.HasDefinitions == true;
+        _users = _monitor.Users;
         if (IsPermanent)
             return true;
         if (User is not { } user)
         {
-            User = wasProvisional ? _gateway.ImplicitUser : null; // The password may have been removed before the client connected.
+            User = wasProvisional ? _monitor.ImplicitUser : null; // The password may have been removed before the client connected.
             return true;
         }
 
         User = _users.Find(user.Name);
-        var hasReceivedUsers = !wasOfDeployment && _gateway.View.State.Shard is { IsFounder: false };
+        var hasReceivedUsers = !wasOfDeployment && _view.State.Shard is { IsFounder: false };
         if (!(hasReceivedUsers || wasProvisional) || User is not { } current || ReferenceEquals(current, user) || AcceptsLogin(current))
             return User is not null;
-        (User, _unauthenticatedSince) = (null, _gateway.Now);
+        (User, _unauthenticatedSince) = (null, _settings.Now);
         return mayLogOut && wasProvisional && _passwordHash is null;
     }
 

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Statistics;
 
 namespace AkkaKv.Gateway.Access;
 
@@ -9,7 +10,7 @@ namespace AkkaKv.Gateway.Access;
 /// cannot push out other entries.
 /// </summary>
 /// <param name="charge">The memory of the entries. The oldest are dropped when it has no room.</param>
-internal sealed class DenialLog(TableCharge charge)
+internal sealed class DenialLog(TableCharge charge, ServerStatistics statistics)
 {
     private const int EntriesMax = 128;
     private const int GroupingMilliseconds = 60_000;
@@ -22,11 +23,11 @@ internal sealed class DenialLog(TableCharge charge)
     /// <param name="user">The client's user, or the user that it tried to authenticate as.</param>
     public void Add(Denial? denial, string user, CommandContext context)
     {
-        var now = context.Gateway.View.UnixMicroseconds / 1000;
+        var now = context.View.UnixMicroseconds / 1000;
         var reason = denial?.Reason ?? "auth";
         var name = denial?.Name ?? "AUTH";
         var scope = context.Client.IsInTransaction ? "multi" : "toplevel";
-        context.Gateway.Statistics.CountDenial(reason);
+        statistics.CountDenial(reason);
         lock (_entries)
         {
             if (_entries.FirstOrDefault(IsRepeated) is { } old)

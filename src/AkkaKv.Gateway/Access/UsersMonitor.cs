@@ -5,14 +5,19 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Access;
 
-/// <summary>Tells whether this server's copy of the users is current (rule R36), and reads it to find out. Thread-safe.</summary>
-/// <param name="timeout">The time after which the replica is not expected to answer a read any more.</param>
-internal sealed class UsersMonitor(IReplicaView view, IActorRef replica, TimeSpan timeout)
+/// <summary>Provides this server's copy of the users, and finds out whether it is current (rule R36). Thread-safe.</summary>
+internal sealed class UsersMonitor(IReplicaView view, IActorRef replica, GatewaySettings settings)
 {
     private volatile bool _hasCaughtUp;
     private volatile bool _hasLastReadFailed;
     private long _lastProbe;
     private long _lastConfirmedProbe;
+
+    /// <summary>The ACL users: the replicated list, or the configured one until an ACL command changes it.</summary>
+    public UserList Users => view.State.Users ?? settings.Users;
+
+    /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
+    public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
 
     /// <summary>
     /// True once the replica has applied what the store had committed when it started. Before that, the feature level and the settings
@@ -38,6 +43,9 @@ internal sealed class UsersMonitor(IReplicaView view, IActorRef replica, TimeSpa
 
     /// <summary>The number of the last <see cref="Probe"/> that has begun.</summary>
     public long LastProbe => Volatile.Read(ref _lastProbe);
+
+    /// <summary>The time after which the replica is not expected to answer a read any more.</summary>
+    private TimeSpan ReadTimeout => 2 * settings.RequestTimeout;
 
     /// <summary>Returns true if the users are at least as new as the store's were when <see cref="LastProbe"/> had this value.</summary>
     public bool IsConfirmedAfter(long probe) => Volatile.Read(ref _lastConfirmedProbe) > probe || State == UsersState.Current;
@@ -66,7 +74,7 @@ internal sealed class UsersMonitor(IReplicaView view, IActorRef replica, TimeSpa
         var step = AccessRule.Decide(State, isDiagnostic);
         if (step is AccessStep.Read or AccessStep.ReadBriefly)
         {
-            var read = ReadAsync(isBrief: step == AccessStep.ReadBriefly).WaitAsync(timeout);
+            var read = ReadAsync(isBrief: step == AccessStep.ReadBriefly).WaitAsync(ReadTimeout);
             await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var isServed = read.IsCompletedSuccessfully && await read.ConfigureAwait(false);
             step = AccessRule.Decide(isServed ? UsersState.Current : UsersState.Unavailable, isDiagnostic);

@@ -29,7 +29,8 @@ internal enum BlockingAction
 /// that disconnects while blocked consumes no element. Used by the thread that owns the <see cref="CommandProcessor"/>; any thread may call
 /// <see cref="IsBlocked"/>, <see cref="Unblock"/> and <see cref="LeaveQueues"/>.
 /// </summary>
-internal sealed class BlockingState(GatewayContext gateway, IClientConnection connection)
+internal sealed class BlockingState(
+    GatewaySettings settings, IReplicaView view, BlockedClientRegistry blockedClients, IClientConnection connection)
 {
     /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
     private const int DiskPollMilliseconds = 5;
@@ -67,7 +68,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     /// loop registers each key.
     /// </summary>
     public string? AdmitLong(RequestArguments arguments) =>
-        arguments.Count > Limits.CollectionArgumentsMax * gateway.Settings.TimeScale ? LargeCommandBudget.TimeError : null;
+        arguments.Count > Limits.CollectionArgumentsMax * settings.TimeScale ? LargeCommandBudget.TimeError : null;
 
     /// <summary>Returns the memory that the wait queues hold for keys with names of this total length.</summary>
     public static long BytesOf(int keys, long nameBytes) => ((long)keys * Limits.MemoryPerToken) + nameBytes;
@@ -85,7 +86,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
         HasMadeLastAttempt = false;
         _unblockError = null;
         var blocked = new BlockedClient(connection, command, ChangeLog.IsReadBy(operation, arguments) ? 0 : database, keys);
-        gateway.BlockedClients.Enter(blocked, arguments);
+        blockedClients.Enter(blocked, arguments);
         _blocked = blocked;
     }
 
@@ -102,7 +103,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
 
         // A slot that left before the client joined the queues wakes nobody. The attempt gets the redirect.
         if (AccessTo(blocked, arguments) == SlotAccess.Elsewhere
-            || gateway.BlockedClients.ShouldAttempt(blocked, arguments, gateway.View.State))
+            || blockedClients.ShouldAttempt(blocked, arguments, view.State))
         {
             return BlockingAction.Attempt;
         }
@@ -119,7 +120,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     public void OnAttemptSubmitted()
     {
         if (_blocked is { } blocked)
-            gateway.BlockedClients.WakeNext(blocked);
+            blockedClients.WakeNext(blocked);
     }
 
     /// <summary>Schedules another attempt, because the awaited entries are still being written to disk, which notifies no client.</summary>
@@ -140,7 +141,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     public void LeaveQueues()
     {
         if (Interlocked.Exchange(ref _blocked, null) is { } blocked)
-            gateway.BlockedClients.Leave(blocked);
+            blockedClients.Leave(blocked);
     }
 
     /// <summary>Ends the blocking, if the command that has completed was blocked.</summary>
@@ -153,7 +154,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     }
 
     private SlotAccess AccessTo(BlockedClient blocked, RequestArguments arguments) =>
-        gateway.View.State.Shard is { } shard && shard.FindUnserved((Operation)blocked.Command, arguments) is { } slot
+        view.State.Shard is { } shard && shard.FindUnserved((Operation)blocked.Command, arguments) is { } slot
             ? shard.AccessTo(slot)
             : SlotAccess.Served;
 
@@ -164,12 +165,12 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
             return false;
         Item? found = null;
         ShardState? shard = null;
-        Action<Item?> pin = item => (found, shard) = (item?.Pin(), gateway.View.State.Shard);
+        Action<Item?> pin = item => (found, shard) = (item?.Pin(), view.State.Shard);
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
-            if (!gateway.View.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
+            if (!view.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
                 || shard?.AccessTo(HashSlot.Of(blocked.Keys[i])) is not (null or SlotAccess.Served)
-                || blocked.Command.CountAvailable(arguments, i, found, gateway.View.State) > 0)
+                || blocked.Command.CountAvailable(arguments, i, found, view.State) > 0)
             {
                 return false;
             }

@@ -56,14 +56,14 @@ internal static class ClusterCommands
         new LocalCommand("cluster", "CLUSTER|KEYSLOT key", "Returns the hash slot of a key.", CommandFlags.Stale,
             static (context, arguments) => context.Replies.Integer(HashSlot.Of(arguments[2]))),
         new LocalCommand("cluster", "CLUSTER|MYID", "Returns the node id of this server.", CommandFlags.Stale, static (context, _) =>
-            context.Replies.Bulk(ClusterTopology.NodeIdOf(context.Gateway.View.Status.ClusterId, context.Gateway.Topology.OwnServerId))),
+            context.Replies.Bulk(ClusterTopology.NodeIdOf(context.View.Status.ClusterId, context.Gateway.Topology.OwnServerId))),
         new LocalCommand("cluster", "CLUSTER|MYSHARDID", "Returns the id of this server's shard.", CommandFlags.Stale,
-            static (context, _) => context.Replies.Bulk(ClusterTopology.ShardIdOf(context.Gateway.View.Status.ClusterId))),
+            static (context, _) => context.Replies.Bulk(ClusterTopology.ShardIdOf(context.View.Status.ClusterId))),
         Describing("NODES", "Returns one line for each server.", static (context, _, topology) =>
             context.Replies.Verbatim(string.Concat(topology.Nodes.Select(node => TopologyReplies.LineOf(node, topology) + "\n")))),
         Describing("REPLICAS node-id", "Returns the other servers of a primary's shard.", Replicas),
         Describing("SHARDS", "Returns the slots and servers of each shard.", static (context, _, topology) =>
-            TopologyReplies.WriteShards(context.Replies, topology, usesTls: context.Gateway.Settings.Certificate is not null)),
+            TopologyReplies.WriteShards(context.Replies, topology, usesTls: context.Settings.Certificate is not null)),
         Describing("SLAVES node-id", "The former name of CLUSTER REPLICAS.", Replicas),
         Describing("SLOTS", "Returns the servers of each range of slots.", static (context, _, topology) =>
             TopologyReplies.WriteSlots(context.Replies, topology)),
@@ -103,7 +103,7 @@ internal static class ClusterCommands
 
     private static void CountKeys(CommandContext context, RequestArguments arguments)
     {
-        var state = context.Gateway.View.State;
+        var state = context.View.State;
         if (!RespNumber.TryParse(arguments[2], out var slot))
             context.Replies.Error(Errors.NotAnInteger);
         else if (slot is < 0 or >= HashSlot.Count)

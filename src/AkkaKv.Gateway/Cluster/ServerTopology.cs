@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Sentinel;
-using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Cluster;
 
@@ -21,7 +20,7 @@ internal sealed class ServerTopology(GatewaySettings settings, IReplicaView view
     /// The listing of the cluster, without a version; null while it is unknown. Each read takes a lock and allocates, so it does not belong
     /// on the path of a data command.
     /// </summary>
-    public ShardListing? OwnListing => _listings.Observe(view.Status with { Primary = null }, Servers, settings.Time.GetMilliseconds());
+    public ShardListing? OwnListing => _listings.Observe(view.Status with { Primary = null }, Servers, settings.Now);
 
     /// <summary>The id of this server; 0 if it is not among the current servers.</summary>
     public int OwnServerId => Find(view.Status.Id)?.Id ?? 0;

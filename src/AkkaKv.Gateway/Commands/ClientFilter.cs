@@ -99,7 +99,7 @@ internal sealed class ClientFilter
         {
             "MAXAGE" or "IDLE" or "DB" when !isNumber => $"ERR {name.ToLowerInvariant()} is not an integer or out of range",
             "MAXAGE" when number < 1 => "ERR maxage should be greater than 0",
-            "USER" when context.Gateway.Users.Find(text) is null => $"ERR No such user '{text}'",
+            "USER" when context.Gateway.UsersMonitor.Users.Find(text) is null => $"ERR No such user '{text}'",
             _ => matches is null ? Errors.Syntax : null,
         };
     }

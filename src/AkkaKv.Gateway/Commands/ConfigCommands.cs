@@ -31,7 +31,7 @@ internal static class ConfigCommands
     private static ComposedRequest? ComposeSet(CommandContext context, RequestArguments arguments) =>
         arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8)
             ? AccessCommands.SetPassword(context, arguments[3])
-            : ClusterConfig.Compose(context.Gateway.View, arguments);
+            : ClusterConfig.Compose(context.View, arguments);
 
     private static void Get(CommandContext context, RequestArguments arguments)
     {

@@ -33,10 +33,10 @@ internal sealed record ConfigParameter(
         Number("maxclients", int.MaxValue, static gateway => gateway.Runtime.MaxClients,
             static (gateway, value) => gateway.Runtime.MaxClients = (int)value, min: 1),
         new("notify-keyspace-events", static gateway => gateway.Runtime.NotifiedEvents.Text, SetEvents),
-        new("port", static gateway => Text(gateway.Port)),
-        new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
+        new("port", static gateway => Text(gateway.Run.Port)),
+        new("proto-max-bulk-len", static gateway => Text(gateway.Limits.Current.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
-        new("requirepass", static gateway => gateway.ImplicitUser is null ? "(hidden)" : "",
+        new("requirepass", static gateway => gateway.UsersMonitor.ImplicitUser is null ? "(hidden)" : "",
             static (_, _) => new(Problem: "set it in a separate CONFIG SET, because it applies to all servers")),
         Fixed("save", ""),
         Fixed("slave-read-only", "no"),
@@ -70,7 +70,7 @@ internal sealed record ConfigParameter(
         : new(() =>
         {
             gateway.Runtime.NotifiedEvents = events;
-            gateway.BroadcastNotifiedEvents();
+            gateway.Publications.Announce(gateway.Runtime.NotifiedEvents);
         });
 
     private static ConfigChange SetOutputLimits(GatewayContext gateway, string text) =>

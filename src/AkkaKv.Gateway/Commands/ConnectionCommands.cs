@@ -65,7 +65,7 @@ internal static class ConnectionCommands
     /// </summary>
     private static void Echo(CommandContext context, RequestArguments arguments)
     {
-        context.Gateway.Sentinel?.Multiplexers.OnEcho(context.Client, arguments[1]);
+        context.Gateway.Sentinel.Multiplexers.OnEcho(context.Client, arguments[1]);
         if (context.Gateway.Sentinel is { IsCutOff: true } && !context.Client.IsSentinel)
             context.Replies.Error("MASTERDOWN this server is not ready, or not in contact with a majority; connect to another server");
         else
@@ -140,7 +140,7 @@ internal static class ConnectionCommands
     {
         if (arguments.Count > 2)
             return arguments.Count == 3 ? Authenticate(context, arguments[1], arguments[2]) : Errors.Syntax;
-        if (!context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword)
+        if (!context.Gateway.UsersMonitor.Users.Find(User.DefaultName)!.NeedsNoPassword)
             return Authenticate(context, "default"u8, arguments[1]);
         return MayLackUsers(context)
             ? UsersUnknown
@@ -152,7 +152,7 @@ internal static class ConnectionCommands
     private static string? Authenticate(CommandContext context, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
         var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, ArgumentText.TextBytesMax)]);
-        var known = context.Gateway.Users.Find(name);
+        var known = context.Gateway.UsersMonitor.Users.Find(name);
         if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {
             context.Client.Authentication.LogIn(known, password);
@@ -165,7 +165,7 @@ internal static class ConnectionCommands
 
     /// <summary>An empty server that knows of no store has only the users of its configuration, and will not learn of others.</summary>
     private static bool MayLackUsers(CommandContext context) => context.Client.Authentication.IsProvisional
-        && context.Gateway.View.Status is { Stage: StoreStage.Loading or StoreStage.Initialized } or { Leader: not null };
+        && context.View.Status is { Stage: StoreStage.Loading or StoreStage.Initialized } or { Leader: not null };
 
     private static void Select(CommandContext context, RequestArguments arguments)
     {

@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sentinel;
@@ -32,8 +31,8 @@ internal static class InfoCommand
         ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
         ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, text) => Modules.WriteInfo(text)),
         ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
-        ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Search", Search),
-        ("Akkakv", AkkaKv),
+        ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace),
+        ("Search", static (gateway, text) => gateway.Search.WriteInfo(text)), ("Akkakv", AkkaKv),
     ]);
 
     /// <summary>Replies with those of the sections that the request selects.</summary>
@@ -84,11 +83,11 @@ internal static class InfoCommand
         Field(text, "arch_bits", nint.Size * 8);
         Field(text, "multiplexing_api", "epoll");
         Field(text, "process_id", Environment.ProcessId);
-        Field(text, "run_id", gateway.RunId);
-        Field(text, "tcp_port", gateway.Port);
+        Field(text, "run_id", gateway.Run.Id);
+        Field(text, "tcp_port", gateway.Run.Port);
         Field(text, "server_time_usec", gateway.View.UnixMicroseconds);
-        Field(text, "uptime_in_seconds", (long)gateway.Uptime.TotalSeconds);
-        Field(text, "uptime_in_days", (long)gateway.Uptime.TotalDays);
+        Field(text, "uptime_in_seconds", (long)gateway.Run.Uptime.TotalSeconds);
+        Field(text, "uptime_in_days", (long)gateway.Run.Uptime.TotalDays);
         Field(text, "executable", Environment.ProcessPath ?? "");
         Field(text, "config_file", "");
     }
@@ -111,7 +110,7 @@ internal static class InfoCommand
         Field(text, "maxclients", gateway.Runtime.MaxClients);
         Field(text, "client_recent_max_input_buffer", summary.InputBytes);
         Field(text, "client_recent_max_output_buffer", summary.OutputBytes);
-        Field(text, "tracking_clients", gateway.TrackedKeys?.Trackers ?? 0);
+        Field(text, "tracking_clients", gateway.TrackedKeys.Trackers);
         var paused = gateway.Clients.CurrentPause is null ? 0 : gateway.Clients.All.Count(static client => client.IsHeldByPause);
         Field(text, "blocked_clients", gateway.BlockedClients.Count + paused);
         Field(text, "pubsub_clients", summary.Subscribers);
@@ -164,7 +163,7 @@ internal static class InfoCommand
 
         Field(text, "connected_slaves", primary is null ? status.Peers.Count(peer => peer.Reachable && peer.Id != status.Id) : 0);
         Field(text, "master_failover_state", "no-failover");
-        Field(text, "master_replid", gateway.RunId);
+        Field(text, "master_replid", gateway.Run.Id);
         Field(text, "master_repl_offset", status.Commit.Value);
         Field(text, "second_repl_offset", -1);
         Field(text, "repl_backlog_active", 1);
@@ -181,16 +180,6 @@ internal static class InfoCommand
 
     private static void Cluster(GatewayContext gateway, StringBuilder text) =>
         Field(text, "cluster_enabled", gateway.Topology.IsClusterMode ? 1 : 0);
-
-    private static void Search(GatewayContext gateway, StringBuilder text)
-    {
-        var indexes = gateway.View.State.Indexes;
-        Field(text, "search_number_of_indexes", indexes.Catalog.All.Count);
-        Field(text, "search_used_memory_indexes", indexes.MemoryBytes);
-        Field(text, "search_global_total_user", gateway.Cursors.Count); // Redis's name for the open cursors.
-        Field(text, "search_vector_graphs", gateway.Graphs.Count);
-        Field(text, "search_vectors_not_in_graphs", gateway.Graphs.Lag);
-    }
 
     private static void Keyspace(GatewayContext gateway, StringBuilder text)
     {

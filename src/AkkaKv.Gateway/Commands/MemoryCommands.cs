@@ -19,7 +19,7 @@ internal static class MemoryCommands
 
     private static void Stats(CommandContext context, RequestArguments arguments)
     {
-        var view = context.Gateway.View;
+        var view = context.View;
         var (used, keys, resident) = (view.State.MemoryBytes, view.State.Count, Environment.WorkingSet);
         var (allocated, committed) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
         var peak = Math.Max(used, view.Status.MemoryPeak);
@@ -58,8 +58,8 @@ internal static class MemoryCommands
 
     private static void Doctor(CommandContext context, RequestArguments arguments)
     {
-        var status = context.Gateway.View.Status;
-        var (used, max) = (context.Gateway.View.State.MemoryBytes, status.Memory.Max);
+        var status = context.View.Status;
+        var (used, max) = (context.View.State.MemoryBytes, status.Memory.Max);
         context.Replies.Verbatim(
             max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
             : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."

@@ -17,9 +17,9 @@ internal static class ReportedRole
         var gateway = context.Gateway;
         if (gateway.Topology.IsClusterMode)
             return InClusterMode(gateway.Topology);
-        if (gateway.Sentinel?.FindOtherPrimary() is not { } primary)
+        if (gateway.Sentinel.FindOtherPrimary() is not { } primary)
         {
-            gateway.Sentinel?.Multiplexers.OnRoleVerified(context.Client, context.Now);
+            gateway.Sentinel.Multiplexers.OnRoleVerified(context.Client, context.Now);
             return null;
         }
 

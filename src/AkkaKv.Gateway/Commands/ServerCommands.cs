@@ -57,7 +57,7 @@ internal static class ServerCommands
 
     private static void Draw(CommandContext context, RequestArguments arguments) => context.Replies.Verbatim(
         "  o---o---o\n   \\ / \\ /\n    o---o    three agree, one answers\n     \\ /\n      o\n\n"
-        + $"Redis ver. {InfoCommand.RedisVersion}, AkkaKv {context.Gateway.Settings.ProductVersion}\n");
+        + $"Redis ver. {InfoCommand.RedisVersion}, AkkaKv {context.Settings.ProductVersion}\n");
 
     private static void Role(CommandContext context, RequestArguments arguments)
     {
@@ -68,19 +68,19 @@ internal static class ServerCommands
             context.Replies.Bulk(ServerListing.HostFor(primary.ClientHost, context.Client.LocalHost));
             context.Replies.Integer(primary.ClientPort);
             context.Replies.Bulk("connected"u8);
-            context.Replies.Integer(context.Gateway.View.Status.Commit.Value);
+            context.Replies.Integer(context.View.Status.Commit.Value);
             return;
         }
 
         context.Replies.Array(3);
         context.Replies.Bulk("master"u8);
-        context.Replies.Integer(context.Gateway.View.Status.Commit.Value);
+        context.Replies.Integer(context.View.Status.Commit.Value);
         context.Replies.Array(0);
     }
 
     private static void Time(CommandContext context, RequestArguments arguments)
     {
-        var now = context.Gateway.View.UnixMicroseconds;
+        var now = context.View.UnixMicroseconds;
         context.Replies.Array(2);
         context.Replies.Bulk((now / 1_000_000).ToString(CultureInfo.InvariantCulture));
         context.Replies.Bulk((now % 1_000_000).ToString(CultureInfo.InvariantCulture));
@@ -90,7 +90,7 @@ internal static class ServerCommands
     private static void Save(CommandContext context, ReadOnlySpan<byte> reply)
     {
         // A write gets its reply just before the applied index shows it.
-        context.Gateway.Backups.SavedIndex = context.Gateway.View.State.LastLogIndex.Value;
+        context.Gateway.Backups.SavedIndex = context.View.State.LastLogIndex.Value;
         context.Replies.SimpleString(reply);
     }
 
@@ -101,7 +101,7 @@ internal static class ServerCommands
     }
 
     private static void LastSave(CommandContext context, RequestArguments arguments) =>
-        context.Replies.Integer(context.Gateway.View.UnixMicroseconds / 1_000_000);
+        context.Replies.Integer(context.View.UnixMicroseconds / 1_000_000);
 
     private static string UnknownNoSentinel(RequestArguments arguments) =>
         $"ERR unknown command 'SENTINEL', with args beginning with: '{ArgumentText.Decode(arguments[1])}' ";

@@ -31,9 +31,9 @@ internal static class StatisticsFields
         Field(text, "pubsubshard_channels", gateway.Channels[ChannelKind.Shard].Names);
         Field(text, "latest_fork_usec", 0);
         Field(text, "total_forks", 0);
-        Field(text, "tracking_total_keys", gateway.TrackedKeys?.Keys ?? 0);
-        Field(text, "tracking_total_items", gateway.TrackedKeys?.Copies ?? 0);
-        Field(text, "tracking_total_prefixes", gateway.TrackedKeys?.Prefixes ?? 0);
+        Field(text, "tracking_total_keys", gateway.TrackedKeys.Keys);
+        Field(text, "tracking_total_items", gateway.TrackedKeys.Copies);
+        Field(text, "tracking_total_prefixes", gateway.TrackedKeys.Prefixes);
         Field(text, "total_error_replies", statistics.ErrorReplies);
         Field(text, "client_output_buffer_limit_disconnections", statistics.OutputDisconnections);
         Field(text, "acl_access_denied_auth", statistics.DenialsOf("auth"));

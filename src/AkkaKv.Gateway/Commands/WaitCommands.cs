@@ -54,14 +54,14 @@ internal static class WaitCommands
     /// <summary>Returns 1 if this server is known to have the log on disk up to an index, otherwise 0.</summary>
     private static int CountLocalCopies(CommandContext context, LogIndex index)
     {
-        var status = context.Gateway.View.Status;
+        var status = context.View.Status;
         return status.Peers.Any(peer => peer.Id == status.Id && index <= peer.Match) ? 1 : 0;
     }
 
     /// <summary>Returns the number of other servers known to have the log on disk up to an index.</summary>
     private static int CountRemoteCopies(CommandContext context, LogIndex index)
     {
-        var status = context.Gateway.View.Status;
+        var status = context.View.Status;
         var guaranteed = context.Gateway.Topology.Servers.Count(static server => server.IsVoter) / 2;
         return Math.Max(guaranteed, status.Peers.Count(peer => peer.Id != status.Id && index <= peer.Match));
     }

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
@@ -22,7 +23,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     public const int ObjectBytes = 4608;
     private const int TlsObjectBytes = 1792;
 
-    private readonly GatewayContext _gateway;
+    private readonly IReplicaView _view;
+    private readonly TimeSpan _lingerTimeout;
     private readonly ClientLoop _loop;
     private readonly ClientSocket _socket;
     private readonly CommandProcessor _processor;
@@ -41,25 +43,27 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     /// <summary>Creates a connection, which is inactive until <see cref="Begin"/>.</summary>
     /// <param name="onEnded">Called when the connection has ended, with the exception that ended it, if any.</param>
-    public ClientConnection(
-        GatewayContext gateway, ClientLoop loop, IncomingClient incoming, long id, Action<ClientConnection, Exception?> onEnded)
+    public ClientConnection(GatewayContext gateway, ClientLoop loop, IncomingClient incoming, Action<ClientConnection, Exception?> onEnded)
         : base(loop)
     {
-        (_gateway, _loop, _onEnded) = (gateway, loop, onEnded);
-        Client = new ClientState(gateway, this, id, incoming.Remote, incoming.Local);
+        _view = gateway.View;
+        _lingerTimeout = gateway.Settings.LingerTimeout;
+        _loop = loop;
+        _onEnded = onEnded;
+        Client = gateway.CreateClient(this, incoming.Remote, incoming.Local);
         Client.Memory.Begin(ObjectBytes + (gateway.Settings.Certificate is null ? 0 : TlsObjectBytes));
         _socket = new ClientSocket(loop, incoming, Client.ConnectedAt);
         _processor = new CommandProcessor(gateway, Client, loop);
         _deadlines = new ConnectionDeadlines(gateway.Settings, gateway.Runtime, Client);
         _timer = new ConnectionTimer(this);
         _receiver = new RequestReceiver(this, _socket, _processor, gateway.ClientMemory, gateway.Settings.DrainGrace);
-        _sender = new ReplySender(gateway, loop, _socket, _processor, _deadlines, _timer);
+        _sender = new ReplySender(gateway.Settings, gateway.ClientMemory, loop, _socket, _processor, _deadlines, _timer);
     }
 
     public ClientState Client { get; }
 
     /// <summary>The state that the client's commands read.</summary>
-    public KeyValueState State => _gateway.View.State;
+    public KeyValueState State => _view.State;
 
     public bool IsDisconnected => _isAborted || _isClosed;
 
@@ -89,7 +93,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     }
 
     /// <summary>Checks the deadlines. The gateway actor calls this periodically, on its own thread.</summary>
-    /// <param name="now">Milliseconds of <see cref="GatewayContext.Now"/>.</param>
+    /// <param name="now">Milliseconds of <see cref="GatewaySettings.Now"/>.</param>
     public void Sweep(long now)
     {
         if (_deadlines.IsDue(now))
@@ -452,7 +456,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _socket.ShutdownSend();
         _socket.Watch(NativeSocket.In);
         _deadlines.Clear();
-        Loop.ScheduleTimer(this, _closeAt = Deadline.After(Loop.Now, _gateway.Settings.LingerTimeout));
+        Loop.ScheduleTimer(this, _closeAt = Deadline.After(Loop.Now, _lingerTimeout));
     }
 
     private void StopMessages()

@@ -24,8 +24,8 @@ internal sealed class PendingHandshake(
 
     public ClientLoop ClientLoop => loop;
 
-    /// <summary>When the connection was accepted, in milliseconds of <see cref="GatewayContext.Now"/>.</summary>
-    public long AcceptedAt { get; } = settings.Time.GetMilliseconds();
+    /// <summary>When the connection was accepted, in milliseconds of <see cref="GatewaySettings.Now"/>.</summary>
+    public long AcceptedAt { get; } = settings.Now;
 
     /// <summary>Starts the handshake. Call once, from any thread.</summary>
     public void Begin()

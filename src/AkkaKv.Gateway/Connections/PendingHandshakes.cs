@@ -44,7 +44,7 @@ internal sealed class PendingHandshakes(
     /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
     public void EndExpired()
     {
-        var now = settings.Time.GetMilliseconds();
+        var now = settings.Now;
         while (_all.First is { } oldest && now - oldest.Value.AcceptedAt > settings.LoginDeadline.TotalMilliseconds)
             EndOldest();
     }

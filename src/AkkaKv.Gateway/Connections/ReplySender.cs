@@ -1,3 +1,4 @@
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
 
@@ -10,8 +11,8 @@ namespace AkkaKv.Gateway.Connections;
 /// </summary>
 /// <remarks>Used on the loop's thread; any thread may read the properties. After a result of false, the connection must end.</remarks>
 internal sealed class ReplySender(
-    GatewayContext gateway, EventLoop loop, ClientSocket socket, CommandProcessor processor, ConnectionDeadlines deadlines,
-    ConnectionTimer timer)
+    GatewaySettings settings, ClientMemory clientMemory, EventLoop loop, ClientSocket socket, CommandProcessor processor,
+    ConnectionDeadlines deadlines, ConnectionTimer timer)
 {
     /// <summary>Replies up to this size are sent whatever client-output-buffer-limit says, as in Redis.</summary>
     private const int UnlimitedReplyBytesMax = 16 * 1024;
@@ -39,7 +40,7 @@ internal sealed class ReplySender(
 
     /// <summary>A short pipeline is read ahead while any memory is free, because its client may send all of it first.</summary>
     private bool HasRoomForInput =>
-        gateway.ClientMemory is var memory && (!memory.IsShort || (InputBytes < memory.Limit / 16 && memory.FreeBytes > 0));
+        !clientMemory.IsShort || (InputBytes < clientMemory.Limit / 16 && clientMemory.FreeBytes > 0);
 
     /// <summary>Sends the replies. A client that exceeds a limit counts as <see cref="SendOutcome.Broken"/>.</summary>
     public SendOutcome Send()
@@ -111,7 +112,7 @@ internal sealed class ReplySender(
     {
         var wantsInput = now >= _readsAheadAt && !_isInputClosed;
         _isReadAheadSuspended = wantsInput && !HasRoomForInput
-            && now < Deadline.After(_readsAheadAt, gateway.Settings.StallTime);
+            && now < Deadline.After(_readsAheadAt, settings.StallTime);
         return wantsInput && !_isReadAheadSuspended;
     }
 }

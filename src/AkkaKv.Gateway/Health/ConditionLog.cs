@@ -1,10 +1,11 @@
 using Akka.Event;
+using AkkaKv.Core;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Health;
 
 /// <summary>Logs a <see cref="ClusterCondition"/> that lasts, and its end. Used on the gateway actor's thread.</summary>
-internal sealed class ConditionLog(GatewayContext gateway, ILoggingAdapter log)
+internal sealed class ConditionLog(IReplicaView view, Func<ReplicaStatus, ClusterCondition> conditionOf, ILoggingAdapter log)
 {
     /// <summary>A failover, and the start of a cluster, pass through several conditions in less time.</summary>
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(5);
@@ -15,8 +16,8 @@ internal sealed class ConditionLog(GatewayContext gateway, ILoggingAdapter log)
 
     public void Check(long now)
     {
-        var status = gateway.View.Status;
-        var condition = ClusterCondition.SeenBy(status, gateway);
+        var status = view.Status;
+        var condition = conditionOf(status);
         if (condition != _current)
             (_current, _since) = (condition, now);
 

@@ -9,7 +9,7 @@ namespace AkkaKv.Gateway.InProcess;
 /// not drained either, because the application still needs the store while it shuts down, for example to release its locks. Used only on
 /// the gateway actor's thread.
 /// </summary>
-internal sealed class InProcessClients(GatewayContext gateway, Action<ClientConnection, Exception?> onEnded)
+internal sealed class InProcessClients(ClientRegistry clients, Func<ClientLoop, IncomingClient, ClientConnection> connect)
 {
     /// <summary>The name of these connections and of their user in CLIENT LIST.</summary>
     private const string Name = "in-process";
@@ -20,12 +20,12 @@ internal sealed class InProcessClients(GatewayContext gateway, Action<ClientConn
 
     public void Add(ClientLoop loop, InProcessTransport transport)
     {
-        var connection = new ClientConnection(gateway, loop, new(null, null, transport.Attach), gateway.Clients.NextId(), onEnded);
+        var connection = connect(loop, new IncomingClient(null, null, transport.Attach));
         var client = connection.Client;
         (client.Name, client.MayCrossSlots) = (Name, true);
         client.Authentication.LogInPermanently(Application);
         _connections[client.Id] = connection;
-        gateway.Clients.Add(client);
+        clients.Add(client);
         connection.Begin();
     }
 

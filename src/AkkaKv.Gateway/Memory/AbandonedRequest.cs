@@ -6,18 +6,18 @@ namespace AkkaKv.Gateway.Memory;
 /// A request that the replica still holds after its connection has ended. It counts in the <see cref="ClientMemory"/> like an open
 /// connection until it is answered, so clients that keep reconnecting cannot add more than fit. Thread-safe.
 /// </summary>
-internal sealed class AbandonedRequest(GatewayContext gateway)
+internal sealed class AbandonedRequest(GatewaySettings settings, ClientMemory clientMemory)
 {
     private readonly Lock _lock = new();
 
     /// <summary>A client may close its connection without reading the last reply, and expects that write to be executed.</summary>
-    private readonly long _overdueAt = Deadline.After(gateway.Now, gateway.Settings.RequestTimeout);
+    private readonly long _overdueAt = Deadline.After(settings.Now, settings.RequestTimeout);
 
     private long _bufferBytes;
     private long _keptBytes;
     private bool _isAnswered;
 
-    public bool IsOverdue => gateway.Now >= _overdueAt;
+    public bool IsOverdue => settings.Now >= _overdueAt;
 
     /// <summary>Counts the memory, unless the answer has come first.</summary>
     public void Charge(long bufferBytes, long keptBytes)
@@ -40,8 +40,8 @@ internal sealed class AbandonedRequest(GatewayContext gateway)
 
     private void SetCharge(long bufferBytes, long keptBytes)
     {
-        gateway.ClientMemory.ChangeBuffers(_bufferBytes, bufferBytes);
-        gateway.ClientMemory.Keep(keptBytes - _keptBytes);
+        clientMemory.ChangeBuffers(_bufferBytes, bufferBytes);
+        clientMemory.Keep(keptBytes - _keptBytes);
         (_bufferBytes, _keptBytes) = (bufferBytes, keptBytes);
     }
 }

@@ -17,7 +17,7 @@ internal enum ReserveOutcome : byte
 /// The memory that one client has reserved for its current command or transaction. Sizes are totals, which include what the request and
 /// the transaction already take. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class MemoryReservation(GatewayContext gateway, ClientState client)
+internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory clientMemory, ClientState client)
 {
     private bool _isRefused;
     private long _giveUpAt = Deadline.Never;
@@ -39,7 +39,7 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
 
     /// <summary>Reserves memory, unless the work is so small that it is enough to charge it before the client's next wait.</summary>
     public ReserveOutcome ReserveUnlessSmall(long bytes) =>
-        bytes <= ClientMemory.ShortBytesMax || gateway.ClientMemory.IsSmallAndFits(bytes) ? ReserveOutcome.Granted : Reserve(bytes);
+        bytes <= ClientMemory.ShortBytesMax || clientMemory.IsSmallAndFits(bytes) ? ReserveOutcome.Granted : Reserve(bytes);
 
     public ReserveOutcome Reserve(long bytes)
     {
@@ -48,13 +48,13 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
         if (bytes <= Charge.ReservedBytes)
             return ReserveOutcome.Granted;
         Bytes = bytes;
-        return gateway.ClientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
+        return clientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
     }
 
     /// <summary>Raises the reservation towards a size as far as memory is plentiful, and returns its size.</summary>
     public long Extend(long bytes)
     {
-        gateway.ClientMemory.Reservations.Extend(Charge, bytes);
+        clientMemory.Reservations.Extend(Charge, bytes);
         return Charge.ReservedBytes;
     }
 
@@ -63,12 +63,12 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
     /// </summary>
     public long? Await(long now, bool mayWait)
     {
-        _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, gateway.Settings.MemoryWait));
-        var outcome = gateway.ClientMemory.Reservations.Await(this);
+        _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, settings.MemoryWait));
+        var outcome = clientMemory.Reservations.Await(this);
         if (outcome == ReserveOutcome.MustWait && mayWait && now < _giveUpAt)
             return _giveUpAt;
         if (outcome == ReserveOutcome.MustWait)
-            gateway.ClientMemory.Reservations.Leave(this);
+            clientMemory.Reservations.Leave(this);
         (_isRefused, _giveUpAt) = (outcome != ReserveOutcome.Granted, Deadline.Never);
         return null;
     }
@@ -76,7 +76,7 @@ internal sealed class MemoryReservation(GatewayContext gateway, ClientState clie
     /// <summary>Gives up the client's place in the queue, and forgets a refusal. The caller then measures the client's memory.</summary>
     public void End()
     {
-        gateway.ClientMemory.Reservations.Leave(this);
+        clientMemory.Reservations.Leave(this);
         (Bytes, _isRefused, _giveUpAt) = (0, false, Deadline.Never);
     }
 }

@@ -10,7 +10,7 @@ namespace AkkaKv.Gateway.Memory;
 /// reply. A slow one gets an allowance from what is plentiful. If that is too small, it waits for four times as much and starts over.
 /// Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
+internal sealed class ReadMemory(CommandContext context, RequestCursor requests, ClientMemory clientMemory)
 {
     /// <summary>The memory of a key that a read has looked up.</summary>
     private const int KeyBytes = 128;
@@ -35,7 +35,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
     /// <summary>The allowance for which the next attempt waits, if the previous one could tell; otherwise 0.</summary>
     public long NeededBytes { get; set; }
 
-    private GatewaySettings Settings => context.Gateway.Settings;
+    private GatewaySettings Settings => context.Settings;
 
     /// <summary>The highest allowance. The reply of a large read may always be as long as that of an ordinary one.</summary>
     private long AllowanceBytesMax => Math.Max(Settings.LargeReadLimits.MemoryBytes, Limits.OrdinaryMemoryBytesMax);
@@ -64,8 +64,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
         if (_exceededBytes > 0)
         {
             // The read may well need less than the raised allowance, so it is content with half of what a small heap has.
-            var memory = context.Gateway.ClientMemory;
-            var least = Math.Max(_exceededBytes * 9 / 8, (memory.ReservableBytes - memory.KeptBytes - input) / 2);
+            var least = Math.Max(_exceededBytes * 9 / 8, (clientMemory.ReservableBytes - clientMemory.KeptBytes - input) / 2);
             return context.Reservation.Reserve(input + Math.Min(2 * RaisedBytes, least));
         }
 
@@ -83,7 +82,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
 
     /// <summary>Limits an attempt without an allowance to the part of the memory that is not reserved. It escalates beyond that.</summary>
     public ReadEnvironment WithoutAllowance(in ReadEnvironment environment) =>
-        Limit(environment, Math.Clamp(context.Gateway.ClientMemory.Limit / 8, AllowanceBytesMin, Limits.OrdinaryMemoryBytesMax));
+        Limit(environment, Math.Clamp(clientMemory.Limit / 8, AllowanceBytesMin, Limits.OrdinaryMemoryBytesMax));
 
     /// <summary>Takes the allowance for an attempt on the thread pool, and returns the environment with its limits.</summary>
     public ReadEnvironment Allow(in ReadEnvironment environment, bool isLarge)

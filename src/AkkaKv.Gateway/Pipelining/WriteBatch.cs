@@ -2,7 +2,9 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
 
@@ -18,10 +20,10 @@ internal delegate void CommandFailed(int index, ReadOnlySpan<byte> error, bool i
 /// Consecutive write commands of one connection, encoded into one submission. A command that is invalid or already has its reply is not
 /// submitted, but keeps its position among the replies.
 /// </summary>
-/// <param name="gateway">Provides the limits and encodes scripts.</param>
 /// <param name="onFailed">Called for every error reply.</param>
 /// <param name="onRead">Called for every read in the batch, with whether it found its key.</param>
-internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed, Action<bool> onRead)
+internal sealed class WriteBatch(
+    IReplicaView view, RequestLimits limits, ClientMemory clientMemory, ScriptEncoder scripts, CommandFailed onFailed, Action<bool> onRead)
 {
     /// <summary>
     /// A batch of at least this many commands ends before it would become a long request, which has low priority (rule R18).
@@ -120,7 +122,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     public void Add(
         Operation operation, RequestArguments arguments, Features features, Shortage? shortage, int database, bool isSuppressed, User user)
     {
-        var settings = gateway.Settings;
+        var settings = limits.Current;
         var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, features);
         if (shortage?.Refuses(operation) == true)
             error ??= StatusErrors.For(shortage.Status);
@@ -133,15 +135,15 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         if (operation is ScriptOperation)
         {
             // During a shortage a script may still delete.
-            var valueBytesMax = shortage is null || LockReserve.FitsReserve(operation, arguments, gateway.View.State)
+            var valueBytesMax = shortage is null || LockReserve.FitsReserve(operation, arguments, view.State)
                 ? settings.ValueBytesMax
                 : shortage.ScriptLimitAt(features);
-            gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
+            scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
             HasScripts = true;
         }
         else if (operation.NeedsCaller && !user.IsUnrestricted)
         {
-            gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, settings.ValueBytesMax, database), user);
+            scripts.Write(_commands, new OperationFrame(operation, arguments, settings.ValueBytesMax, database), user);
         }
         else
         {
@@ -251,7 +253,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
         RemoveReplied(index, specials);
         _deferred = IsEmpty ? 0 : _submittedCount - executed;
-        _submitted = IsEmpty ? default : new OperationReader().RemainderOf(_submitted, executed, replies, gateway.WideScripts);
+        _submitted = IsEmpty ? default : new OperationReader().RemainderOf(_submitted, executed, replies, scripts.WideScripts);
     }
 
     private void RemoveReplied(int commands, int specials)
@@ -261,7 +263,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         HasScripts &= !IsEmpty;
         _replied = IsEmpty ? 0 : _replied + commands;
         _specials.RemoveRange(0, specials);
-        if (specials > 0 && IsEmpty && (_specials.Capacity > RetainedSpecialsMax || gateway.ClientMemory.IsShort))
+        if (specials > 0 && IsEmpty && (_specials.Capacity > RetainedSpecialsMax || clientMemory.IsShort))
             _specials.Capacity = 0;
         for (var i = 0; i < _specials.Count; i++)
             _specials[i] = _specials[i] with { Index = _specials[i].Index - commands };

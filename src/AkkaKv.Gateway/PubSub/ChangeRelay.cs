@@ -10,7 +10,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// or less in a small heap. Beyond that, changes are dropped and the publisher is notified of a gap.
 /// </summary>
 /// <param name="publisher">The actor that passes each <see cref="Relayed"/> message to <see cref="Take"/>.</param>
-internal abstract class ChangeRelay(ClientMemory memory, IActorRef publisher) : IChangeListener
+internal abstract class ChangeRelay(ClientMemory memory, ICanTell publisher) : IChangeListener
 {
     private const long BytesMax = 96 * 1024 * 1024;
 

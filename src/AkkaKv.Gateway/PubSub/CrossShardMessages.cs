@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
-using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.PubSub;
 
@@ -57,7 +56,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
         var giveUpAt = Deadline.Never;
         while (!batch.IsEmpty)
         {
-            var now = settings.Time.GetMilliseconds();
+            var now = settings.Now;
             var hasRoom = receipts.HasRoom(null, now);
             giveUpAt = hasRoom ? Deadline.Never : Math.Min(giveUpAt, Deadline.After(now, 2 * settings.PeerMessageWait));
             if ((hasRoom || now >= giveUpAt) && TryDeliverFirst(batch.Span, mayWait: hasRoom, now) is { } restBytes)

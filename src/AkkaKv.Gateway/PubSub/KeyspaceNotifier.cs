@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// Publishes keyspace notifications in log order. Every server notifies its own clients, wherever the change originated. A subscriber
 /// misses nothing while it is connected: if this server has to drop notifications, it disconnects the subscriber.
 /// </summary>
-internal sealed class KeyspaceNotifier(RuntimeSettings settings, Channels channels, IActorRef publisher)
+internal sealed class KeyspaceNotifier(RuntimeSettings settings, Channels channels, ICanTell publisher)
     : ChangeRelay(channels.Memory, publisher)
 {
     public override bool IsListening =>

@@ -125,7 +125,7 @@ internal static class PubSubCommands
             return;
         }
 
-        context.Client.Publisher.OnBroadcast();
+        context.Publisher.OnBroadcast();
         if (kind == ChannelKind.Channel)
             gateway.CrossShardMessages.Forward(arguments[1], arguments[2]);
         context.Replies.Integer(context.CountReceivers(gateway.Channels.Publish(kind, arguments[1], arguments[2])));

@@ -20,7 +20,8 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
     /// <summary>Creates the actor. Use <see cref="Props"/> instead of calling this directly.</summary>
     public PublicationActor(GatewayContext gateway)
     {
-        (_gateway, _remote) = (gateway, new RemoteMessages(gateway));
+        _gateway = gateway;
+        _remote = new RemoteMessages(gateway.Settings, gateway.ClientMemory, gateway.Channels, gateway.ScriptMessages);
         Receive<Broadcast>(OnBroadcast);
         Receive<ScriptMessages.Batch>(OnScriptMessages);
         Receive<ScriptMessages.Progress>(_ => OnScriptMessages(null));
@@ -42,7 +43,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
     private void OnBroadcast(Broadcast broadcast)
     {
         var rest = broadcast.Bytes.Span;
-        var now = _gateway.Now;
+        var now = _gateway.Settings.Now;
         while (Publications.TryRead(ref rest, out var kind, out var channel, out var content))
         {
             switch (kind)
@@ -60,16 +61,16 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
                     _gateway.Receipts.OnReceipt(channel, content);
                     break;
                 case PublicationKind.SentinelQueried:
-                    _gateway.Sentinel?.OnQueried(isHere: false);
+                    _gateway.Sentinel.OnQueried(isHere: false);
                     break;
                 case PublicationKind.SentinelMultiplexers:
-                    _gateway.Sentinel?.Multiplexers.OnBroadcast(content, now);
+                    _gateway.Sentinel.Multiplexers.OnBroadcast(content, now);
                     break;
                 case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
                     _gateway.Runtime.NotifiedEvents = events;
                     break;
                 case PublicationKind.RequestEvents when _gateway.Runtime.NotifiedEvents != _gateway.Settings.NotifiedEvents:
-                    _gateway.BroadcastNotifiedEvents();
+                    _gateway.Publications.Announce(_gateway.Runtime.NotifiedEvents);
                     break;
             }
         }
@@ -80,11 +81,11 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
 
     private void OnScriptMessages(ScriptMessages.Batch? batch)
     {
-        var scripts = _gateway.ScriptMessages!;
+        var scripts = _gateway.ScriptMessages;
         scripts.ReportLosses();
         if (batch is not null)
         {
-            _remote.Release(_gateway.Now, batch.Index);
+            _remote.Release(_gateway.Settings.Now, batch.Index);
             scripts.Deliver(batch);
         }
 
@@ -94,7 +95,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
 
     private void ReleaseRemoteMessages()
     {
-        _remote.Release(_gateway.Now);
+        _remote.Release(_gateway.Settings.Now);
         if (_remote.IsHolding && !Timers.IsTimerActive(nameof(HoldCheckInterval)))
             Timers.StartSingleTimer(nameof(HoldCheckInterval), ScriptMessages.Progress.Instance, HoldCheckInterval);
     }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Memory;
@@ -78,6 +79,9 @@ internal sealed class Publications(Action<Broadcast> send, ClientMemory memory)
             return true;
         }
     }
+
+    /// <summary>Sends a value of notify-keyspace-events to all other servers.</summary>
+    public void Announce(NotifiedEvents events) => TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(events.Text));
 
     /// <summary>Decodes the next publication from another server's bytes. Returns false at the end, or if they are malformed.</summary>
     public static bool TryRead(

@@ -13,7 +13,8 @@ namespace AkkaKv.Gateway.PubSub;
 /// messages of the client's earlier scripts, and tells the other servers to do the same. A client that uses only one of the two waits for
 /// neither. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
+internal sealed class PublisherOrder(
+    GatewaySettings settings, Publications publications, Receipts receipts, ScriptMessages scriptMessages, ClientState client)
 {
     /// <summary>The <see cref="Publications.Position"/> after the client's last broadcast; 0 once that has arrived.</summary>
     private long _broadcastEnd;
@@ -26,7 +27,7 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
     private long _retriesUntil = Deadline.Never;
 
     /// <summary>Records that the client has broadcast a message.</summary>
-    public void OnBroadcast() => _broadcastEnd = gateway.Publications.Position;
+    public void OnBroadcast() => _broadcastEnd = publications.Position;
 
     /// <summary>Records that the client has published through the log. Called on the replica's thread, while the client waits.</summary>
     public void OnPublished(LogIndex index) => _scriptEntry = index;
@@ -48,7 +49,7 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
         var isReady = (!MayOvertake(command) || HaveBroadcastsArrived(now)) && (!broadcasts || MayBroadcast(now));
         if (!isReady)
         {
-            _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, 2 * gateway.Settings.PeerMessageWait));
+            _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, 2 * settings.PeerMessageWait));
             if (now < _giveUpAt)
                 return now + Receipts.RetryMilliseconds;
         }
@@ -68,21 +69,21 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
     public bool MustRetry(ReadOnlySpan<byte> reply, long now)
     {
         var mustRetry = reply.StartsWith("-TRYAGAIN"u8) && now < _retriesUntil;
-        _retriesUntil = mustRetry ? Math.Min(_retriesUntil, Deadline.After(now, gateway.Settings.RequestTimeout)) : Deadline.Never;
+        _retriesUntil = mustRetry ? Math.Min(_retriesUntil, Deadline.After(now, settings.RequestTimeout)) : Deadline.Never;
         return mustRetry;
     }
 
-    private bool HaveBroadcastsArrived(long now) => gateway.Receipts.HasArrived(_broadcastEnd, client.Connection, now);
+    private bool HaveBroadcastsArrived(long now) => receipts.HasArrived(_broadcastEnd, client.Connection, now);
 
     private bool MayBroadcast(long now) =>
-        (_scriptEntry is not { } index || gateway.ScriptMessages!.IsDelivered(index, client.Connection))
-        && gateway.Receipts.HasRoom(client.Connection, now);
+        (_scriptEntry is not { } index || scriptMessages.IsDelivered(index, client.Connection))
+        && receipts.HasRoom(client.Connection, now);
 
     private void Announce(LogIndex index)
     {
         Span<byte> content = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(content, index.Value);
-        gateway.Publications.TryAdd(PublicationKind.AfterEntry, default, content);
+        publications.TryAdd(PublicationKind.AfterEntry, default, content);
         _scriptEntry = null;
     }
 }

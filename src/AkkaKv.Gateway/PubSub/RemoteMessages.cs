@@ -8,13 +8,13 @@ namespace AkkaKv.Gateway.PubSub;
 /// Delivers the messages that other servers broadcast. After <see cref="PublicationKind.AfterEntry"/> they are held until this server has
 /// delivered the script messages of that entry, for at most <see cref="GatewaySettings.PeerMessageWait"/>. Used in the publisher actor.
 /// </summary>
-internal sealed class RemoteMessages(GatewayContext gateway)
+internal sealed class RemoteMessages(GatewaySettings settings, ClientMemory clientMemory, Channels channels, ScriptMessages scriptMessages)
 {
     /// <summary>Beyond this size the oldest messages are delivered out of order, which is better than losing them.</summary>
     private const long HeldBytesMax = 32 * 1024 * 1024;
 
     private readonly Queue<Held> _held = new();
-    private readonly TableCharge _charge = new(gateway.ClientMemory, HeldBytesMax);
+    private readonly TableCharge _charge = new(clientMemory, HeldBytesMax);
 
     /// <summary>The entry that messages must follow from now on, and when the wait for it ends.</summary>
     private (LogIndex Entry, long Until) _after;
@@ -24,14 +24,14 @@ internal sealed class RemoteMessages(GatewayContext gateway)
     public void HoldUntilAfter(LogIndex entry, long now)
     {
         if (entry > _after.Entry || now >= _after.Until)
-            _after = (entry, Deadline.After(now, gateway.Settings.PeerMessageWait));
+            _after = (entry, Deadline.After(now, settings.PeerMessageWait));
     }
 
     public void Add(ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, long now)
     {
-        if (!IsHolding && (gateway.Channels.IsEmpty || IsDue(_after, now)))
+        if (!IsHolding && (channels.IsEmpty || IsDue(_after, now)))
         {
-            gateway.Channels.Publish(kind, channel, content);
+            channels.Publish(kind, channel, content);
             return;
         }
 
@@ -48,12 +48,12 @@ internal sealed class RemoteMessages(GatewayContext gateway)
         {
             _held.Dequeue();
             _charge.Add(-held.Bytes);
-            gateway.Channels.Publish(held.Kind, held.Channel, held.Content);
+            channels.Publish(held.Kind, held.Channel, held.Content);
         }
     }
 
     private bool IsDue((LogIndex Entry, long Until) after, long now) =>
-        now >= after.Until || gateway.ScriptMessages!.IsDelivered(after.Entry);
+        now >= after.Until || scriptMessages.IsDelivered(after.Entry);
 
     private readonly record struct Held((LogIndex Entry, long Until) After, ChannelKind Kind, byte[] Channel, byte[] Content)
     {

@@ -11,7 +11,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// backlog is full, and their subscribers are disconnected.
 /// </summary>
 /// <param name="publisher">A <see cref="PublicationActor"/>.</param>
-internal sealed class ScriptMessages(Channels channels, CrossShardMessages otherShards, IActorRef publisher) : IScriptSubscribers
+internal sealed class ScriptMessages(Channels channels, CrossShardMessages otherShards, ICanTell publisher) : IScriptSubscribers
 {
     /// <summary>The size at which a backlog is full. Large entries have their own, so that one cannot displace all others.</summary>
     private const long BacklogBytesMax = 64 * 1024 * 1024;

@@ -10,17 +10,20 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Scripting;
 
 /// <summary>Encodes script commands for the log, each in the smallest envelope that it needs. Callable from any thread.</summary>
-internal sealed class ScriptEncoder(GatewayContext gateway)
+internal sealed class ScriptEncoder(GatewaySettings settings, IReplicaView view, Channels channels)
 {
     /// <summary>Pattern matching for one script stops at this cost (<see cref="Channels.MatchCost"/>): the event loop waits.</summary>
     private const int MatchCostMax = 16 * Channels.InlineMatchCostMax;
 
-    private readonly Dictionary<string, byte[]> _configuredPermissions = gateway.Settings.Users.Users
+    private readonly Dictionary<string, byte[]> _configuredPermissions = settings.Users.Users
         .Where(static user => !user.IsUnrestricted)
         .ToDictionary(static user => user.Name, ScriptInContext.PermissionsOf, StringComparer.Ordinal);
 
+    /// <summary>The scripts known to write keys that they do not declare.</summary>
+    public UndeclaredKeyScripts WideScripts { get; } = new();
+
     /// <summary>Returns true if the user's scripts currently need neither permissions nor subscriber counts.</summary>
-    public bool NeedsNoContext(User user) => user.IsUnrestricted && gateway.Channels.IsEmpty;
+    public bool NeedsNoContext(User user) => user.IsUnrestricted && channels.IsEmpty;
 
     /// <summary>Encodes one script command, or a restricted user's command that <see cref="Operation.NeedsCaller"/>.</summary>
     /// <param name="writer">Receives the command.</param>
@@ -28,7 +31,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     /// <param name="user">The client's user.</param>
     public void Write(OperationWriter writer, in OperationFrame script, User user)
     {
-        var state = gateway.View.State;
+        var state = view.State;
         var name = user.IsUnrestricted ? null : user.Name;
         if (state.Features.HasScriptContext)
         {
@@ -42,7 +45,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
             }
         }
 
-        if (name is not null || gateway.WideScripts.Contains(script.Arguments[1]))
+        if (name is not null || WideScripts.Contains(script.Arguments[1]))
             ScriptOnAnyKeys.Write(writer, script.Operation, script.Arguments, script.ValueBytesMax, script.Database, name);
         else
             writer.Write(script.Operation, script.Arguments, script.ValueBytesMax, script.Database);
@@ -51,7 +54,6 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     /// <summary>Encodes a PUBLISH or SPUBLISH that must keep its order with the scripts of its transaction.</summary>
     public void WriteMessage(OperationWriter writer, RequestArguments arguments, bool isSharded)
     {
-        var channels = gateway.Channels;
         var channel = arguments[1];
         var receivers = isSharded
             ? channels.CountSubscribers(ChannelKind.Shard, channel)
@@ -63,7 +65,6 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     /// <summary>Encodes the counts of the channels in KEYS and ARGV that have subscribers.</summary>
     private ReadOnlySpan<byte> CountSubscribers(RequestArguments arguments)
     {
-        var channels = gateway.Channels;
         if (channels.IsEmpty)
             return default;
 

@@ -25,7 +25,7 @@ internal static class CursorCommands
     /// <summary>Writes the reply of FT.AGGREGATE with WITHCURSOR.</summary>
     public static void Open(CommandContext context, AggregateCursor cursor)
     {
-        if (context.Gateway.Cursors.Open(cursor, context.Client.User!, context.Gateway.Now, out var page) is { } error)
+        if (context.Gateway.Search.Cursors.Open(cursor, context.Client.User!, context.Settings.Now, out var page) is { } error)
             context.Replies.Error(error);
         else
             page.Write(context.Replies);
@@ -37,19 +37,22 @@ internal static class CursorCommands
         long? count = reader.TryTake("COUNT"u8) ? reader.TakeInteger(1, long.MaxValue) : null;
         if (reader.Left > 0)
             reader.RejectNext();
-        var (cursors, user, id) = (context.Gateway.Cursors, context.Client.User!, IdIn(arguments));
-        if (reader.Error is null && cursors.Read(id, user, count, context.Gateway.Now) is { } page)
+        var (cursors, user, id) = (context.Gateway.Search.Cursors, context.Client.User!, IdIn(arguments));
+        if (reader.Error is null && cursors.Read(id, user, count, context.Settings.Now) is { } page)
             page.Write(context.Replies);
         else
             context.Replies.Error(reader.Error ?? $"Cursor not found, id: {Errors.Quote(arguments[3])}");
 
         // The client gets an error instead of this row, and must not continue without it.
         if (!context.TryHoldLocalReply())
-            cursors.Delete(id, user, context.Gateway.Now);
+            cursors.Delete(id, user, context.Settings.Now);
     }
 
-    private static void Delete(CommandContext context, RequestArguments arguments) => context.ReplyOkOrError(
-        context.Gateway.Cursors.Delete(IdIn(arguments), context.Client.User!, context.Gateway.Now) ? null : "Cursor does not exist");
+    private static void Delete(CommandContext context, RequestArguments arguments)
+    {
+        var isDeleted = context.Gateway.Search.Cursors.Delete(IdIn(arguments), context.Client.User!, context.Settings.Now);
+        context.ReplyOkOrError(isDeleted ? null : "Cursor does not exist");
+    }
 
     private static long IdIn(RequestArguments arguments) => RespNumber.TryParse(arguments[3], out var id) ? id : 0;
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Search;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Search;
 
@@ -9,7 +10,7 @@ namespace AkkaKv.Gateway.Search;
 /// Runs the thread that keeps a server's vector graphs up to date (rule R35). The thread exists only while there are graphs or their files.
 /// The gateway's actor calls the methods.
 /// </summary>
-internal sealed class GraphBuilder(GatewayContext gateway, GraphDirectory? files, ILoggingAdapter log)
+internal sealed class GraphBuilder(GraphCache graphs, IReplicaView view, TimeProvider clock, GraphDirectory? files, ILoggingAdapter log)
 {
     /// <summary>The time between two looks at the state while there is work. Writers learn no sooner that they may continue.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
@@ -28,13 +29,11 @@ internal sealed class GraphBuilder(GatewayContext gateway, GraphDirectory? files
     /// <summary>The last entry that the thread has seen.</summary>
     private LogIndex _applied;
 
-    private GraphCache Graphs => gateway.Graphs;
-
     /// <summary>Starts the thread if it is needed.</summary>
     public void Check()
     {
         var mayHaveFiles = !_hasLookedForFiles && files is not null;
-        if (_thread?.IsAlive == true || !(mayHaveFiles || Graphs.HasWorkIn(gateway.View.State)))
+        if (_thread?.IsAlive == true || !(mayHaveFiles || graphs.HasWorkIn(view.State)))
             return;
         _hasLookedForFiles = true;
         _thread = new Thread(Run) { Name = "akkakv-graphs", IsBackground = true, Priority = ThreadPriority.BelowNormal };
@@ -79,14 +78,14 @@ internal sealed class GraphBuilder(GatewayContext gateway, GraphDirectory? files
                 }
 
                 var pause = Work();
-                if (Graphs.IsEmpty)
+                if (graphs.IsEmpty)
                     return;
                 Pause(pause);
             }
             catch (Exception thrown)
             {
                 // Even an exhausted heap must not stop the server for the sake of a cache, so this allocates nothing.
-                Graphs.Clear();
+                graphs.Clear();
                 failure = thrown;
                 Pause(IdlePause);
             }
@@ -96,11 +95,11 @@ internal sealed class GraphBuilder(GatewayContext gateway, GraphDirectory? files
     /// <summary>Looks at the state, works for a slice, and returns how long to pause.</summary>
     private TimeSpan Work()
     {
-        var (start, state, appliedBefore) = (Stopwatch.GetTimestamp(), gateway.View.State, _applied);
+        var (start, state, appliedBefore) = (Stopwatch.GetTimestamp(), view.State, _applied);
         _applied = state.AppliedIndex;
-        Graphs.Refresh(state, gateway.Now);
-        var slice = Slice + TimeSpan.FromTicks(Graphs.Count * SlicePerGraph.Ticks);
-        while (Graphs.Step())
+        graphs.Refresh(state, clock.GetMilliseconds());
+        var slice = Slice + TimeSpan.FromTicks(graphs.Count * SlicePerGraph.Ticks);
+        while (graphs.Step())
         {
             if (Stopwatch.GetElapsedTime(start) >= slice || _isStopped)
                 return TimeSpan.Zero;

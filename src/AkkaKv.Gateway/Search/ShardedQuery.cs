@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
@@ -13,9 +12,9 @@ namespace AkkaKv.Gateway.Search;
 /// </summary>
 /// <remarks>
 /// The size of a result is unknown until it arrives, so a query first asks without a permit. If its parts find no room, it drops them and
-/// starts over in the queue of <see cref="GatewayContext.LargeQueries"/>.
+/// starts over in the queue of <see cref="PartMemory.LargeQueries"/>.
 /// </remarks>
-internal sealed class ShardedQuery(CommandContext context) : IDisposable
+internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : IDisposable
 {
     private const string BusyError = "TRYAGAIN the results of other queries take all of this server's max-command-memory";
 
@@ -29,7 +28,7 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     private const int QueuedMillisecondsMax = 30_000;
 
     private readonly Lock _lock = new();
-    private readonly Permit _permit = new(context.Gateway.LargeQueries, context.Client.Connection);
+    private readonly Permit _permit = new(memory.LargeQueries, context.Client.Connection);
     private bool _needsPermit;
     private long _queuedAt;
     private int _pending;
@@ -66,7 +65,7 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
         _pending = shards.Count;
         foreach (var shard in shards)
         {
-            if (context.Gateway.Settings.ShardLinks is { } links)
+            if (context.Settings.ShardLinks is { } links)
                 links.Query(shard, request, reply => Receive(shard, reply));
             else
                 Receive(shard, null);
@@ -77,7 +76,7 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     public long? NextRound(long now)
     {
         if (_memoryError is null)
-            return Parts.NextRound(now, context.Gateway.Settings.RequestTimeout);
+            return Parts.NextRound(now, context.Settings.RequestTimeout);
         if (_needsPermit || _memoryError != BusyError)
             return null;
         (_needsPermit, _memoryError) = (true, null);
@@ -114,22 +113,18 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     /// <summary>Keeps a part if there is room for it, and otherwise drops all parts.</summary>
     private void Add(int shard, RespValue? reply)
     {
-        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), context.Gateway.PartBytesMax);
+        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), memory.BytesMax);
         if (Hold(needed) <= (_needsPermit || needed <= SmallBytesMax ? limit : limit / SharedFraction))
             Parts.Add(shard, reply);
         else
-            (Parts, _memoryError) = (new PartCollector(), needed > limit ? TooLargeError(needed) : BusyError);
+            (Parts, _memoryError) = (new PartCollector(), needed > limit ? memory.TooLargeError(needed) : BusyError);
         Hold(Parts.Bytes);
     }
-
-    private string TooLargeError(long bytes) => bytes > context.Gateway.Settings.LargeReadLimits.MemoryBytes
-        ? LargeCommandBudget.MemoryError
-        : context.Gateway.ClientMemory.Error;
 
     /// <summary>Sets this query's share of the memory of all parts at this server, and returns that memory.</summary>
     private long Hold(long bytes)
     {
         (var change, _heldBytes) = (bytes - _heldBytes, bytes);
-        return context.Gateway.AddPartBytes(change);
+        return memory.Add(change);
     }
 }

@@ -33,15 +33,15 @@ internal static class SentinelCommands
     ];
 
     private static SentinelInstances InstancesOf(CommandContext context) =>
-        new(context.Gateway.Settings, context.Gateway.Sentinel!.Refresh(), context.Client.LocalHost);
+        new(context.Settings, context.Gateway.Sentinel.Refresh(), context.Client.LocalHost);
 
     private static bool NamesService(CommandContext context, RequestArguments arguments) =>
-        Ascii.Equals(arguments[2], context.Gateway.Settings.SentinelName);
+        Ascii.Equals(arguments[2], context.Settings.SentinelName);
 
     /// <summary>Marks a subcommand with which clients find the primary.</summary>
     private static LocalHandler Query(LocalHandler handler) => (context, arguments) =>
     {
-        context.Gateway.Sentinel!.OnQueried(isHere: true);
+        context.Gateway.Sentinel.OnQueried(isHere: true);
         handler(context, arguments);
     };
 
@@ -101,7 +101,7 @@ internal static class SentinelCommands
         context.Replies.Array(2);
         context.Replies.Bulk("sentinel"u8);
         context.Replies.Array(1);
-        context.Replies.Bulk(context.Gateway.Settings.SentinelName);
+        context.Replies.Bulk(context.Settings.SentinelName);
     }
 
     private static void Info(CommandContext context, RequestArguments arguments) => InfoCommand.WriteSections(
@@ -114,9 +114,9 @@ internal static class SentinelCommands
         InfoCommand.Field(text, "redis_version", InfoCommand.RedisVersion);
         InfoCommand.Field(text, "akkakv_version", gateway.Settings.ProductVersion);
         InfoCommand.Field(text, "redis_mode", "sentinel");
-        InfoCommand.Field(text, "run_id", gateway.RunId);
-        InfoCommand.Field(text, "tcp_port", gateway.Sentinel!.Endpoint!.Port);
-        InfoCommand.Field(text, "uptime_in_seconds", (long)gateway.Uptime.TotalSeconds);
+        InfoCommand.Field(text, "run_id", gateway.Run.Id);
+        InfoCommand.Field(text, "tcp_port", gateway.Sentinel.Endpoint!.Port);
+        InfoCommand.Field(text, "uptime_in_seconds", (long)gateway.Run.Uptime.TotalSeconds);
     }
 
     private static void WriteSentinelSection(GatewayContext gateway, SentinelInstances instances, StringBuilder text)

@@ -2,20 +2,23 @@ using System.Net;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Cluster;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Sentinel;
 
 /// <summary>A gateway's sentinel: feeds the replica's status to the <see cref="SentinelPolicy"/>, and delivers its events.</summary>
-/// <param name="endpoint">Null if the server has no Sentinel port. The sentinels of other servers may still send clients to it.</param>
-internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoint)
+internal sealed class SentinelService(
+    GatewaySettings settings, IReplicaView view, ServerTopology topology, ClientRegistry clients, ClientMemory clientMemory,
+    Channels channels, Publications publications)
 {
     /// <summary>The least time between two broadcasts of <see cref="PublicationKind.SentinelQueried"/>, in milliseconds.</summary>
     private const int QueryBroadcastMilliseconds = 1000;
 
     private readonly Lock _lock = new();
-    private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
+    private readonly SentinelPolicy _policy = new(view.Status.Id);
     private volatile bool _hasDisconnectedClients;
 
     /// <summary>True once any sentinel has been asked for the primary. Until then all clients are here by their own choice.</summary>
@@ -28,34 +31,39 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// <summary>The last listing of each ordinal. An event may name a server that has just left the cluster.</summary>
     private readonly Dictionary<ReplicaId, ServerListing> _listings = [];
 
-    /// <summary>The endpoint that the Sentinel port is bound to; null if there is none.</summary>
-    public IPEndPoint? Endpoint => endpoint;
+    /// <summary>
+    /// The endpoint of the Sentinel port, which is set before the first client is accepted. Null if the server has none; the sentinels of
+    /// other servers may still send clients to it.
+    /// </summary>
+    public IPEndPoint? Endpoint { get; set; }
 
     /// <summary>True if any server of the cluster has a Sentinel port. Otherwise no role is reported and no client is moved.</summary>
-    public bool IsInUse => endpoint is not null
-        || (!gateway.Topology.IsClusterMode && gateway.Topology.Servers.Any(static other => other.AnnouncedSentinelPort != 0));
+    public bool IsInUse => Endpoint is not null
+        || (!topology.IsClusterMode && topology.Servers.Any(static other => other.AnnouncedSentinelPort != 0));
 
     /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
-    public Channels Channels { get; } = new(gateway.ClientMemory);
+    public Channels Channels { get; } = new(clientMemory);
 
-    public SentinelMultiplexers Multiplexers { get; } = new(gateway.Clients, gateway.Channels, gateway.Publications);
+    public SentinelMultiplexers Multiplexers { get; } = new(clients, channels, publications);
 
     /// <summary>True from the disconnection of the data clients until this server is ready again.</summary>
-    public bool IsCutOff => _hasDisconnectedClients && !gateway.View.Status.Ready;
+    public bool IsCutOff => _hasDisconnectedClients && !view.Status.Ready;
+
+    public bool ListensAt(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Endpoint?.Port;
 
     /// <summary>Returns the primary if this server is listed as its replica; otherwise null. Callable from any thread.</summary>
     public ServerListing? FindOtherPrimary() =>
-        IsInUse && Refresh() is { IsReplica: true, Primary: { } primary } ? gateway.Topology.Find(primary) : null;
+        IsInUse && Refresh() is { IsReplica: true, Primary: { } primary } ? topology.Find(primary) : null;
 
     /// <summary>Returns the current view, after publishing the events that led to it. Callable from any thread.</summary>
     public SentinelView Refresh()
     {
         lock (_lock)
         {
-            var servers = gateway.Topology.Servers;
+            var servers = topology.Servers;
             foreach (var server in servers)
                 _listings[server.Ordinal] = server;
-            foreach (var change in _policy.Observe(gateway.Topology.RoutingStatus, servers, gateway.Now))
+            foreach (var change in _policy.Observe(topology.RoutingStatus, servers, settings.Now))
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
@@ -81,10 +89,10 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
         lock (_lock)
         {
             _wasQueried = true;
-            if (!isHere || gateway.Now < _nextQueryBroadcast)
+            if (!isHere || settings.Now < _nextQueryBroadcast)
                 return;
-            _nextQueryBroadcast = gateway.Now + QueryBroadcastMilliseconds;
-            gateway.Publications.TryAdd(PublicationKind.SentinelQueried, default, default);
+            _nextQueryBroadcast = settings.Now + QueryBroadcastMilliseconds;
+            publications.TryAdd(PublicationKind.SentinelQueried, default, default);
         }
     }
 
@@ -99,14 +107,14 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
                 Publish("-sdown"u8, Describe(up.Server, isPrimary: up.Server == _policy.View.Primary));
                 break;
             case SentinelEvent.PrimarySwitched switched:
-                Publish("+switch-master"u8, $"{gateway.Settings.SentinelName} {AddressOf(switched.From)} {AddressOf(switched.To)}");
+                Publish("+switch-master"u8, $"{settings.SentinelName} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
-            case SentinelEvent.Demoted demoted when !gateway.Topology.IsClusterMode:
+            case SentinelEvent.Demoted demoted when !topology.IsClusterMode:
                 _demotion = demoted;
                 break;
             case SentinelEvent.ContactLost lost:
                 // StackExchange.Redis also writes to listed replicas. Its connection to this sentinel reveals it.
-                Disconnect(includesDataClients: lost.WasPrimary || gateway.Clients.All.Any(static client => client.IsSentinel));
+                Disconnect(includesDataClients: lost.WasPrimary || clients.All.Any(static client => client.IsSentinel));
                 break;
         }
     }
@@ -117,7 +125,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// </summary>
     private void SendClientsToPrimary(bool sparesReplicaReaders)
     {
-        foreach (var client in gateway.Clients.All)
+        foreach (var client in clients.All)
         {
             if (FollowsPrimary(client) && !(sparesReplicaReaders && client.WasToldReplicaRole))
                 client.Connection.Signal(ClientSignals.Drain);
@@ -139,7 +147,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     private void Disconnect(bool includesDataClients)
     {
         _hasDisconnectedClients = includesDataClients;
-        foreach (var client in gateway.Clients.All)
+        foreach (var client in clients.All)
         {
             var mustLeave = client.IsSentinel ? client.Subscriptions is { Total: > 0 } : includesDataClients || client.WasToldReplicaRole;
             if (!mustLeave || client.IsInProcess)
@@ -153,9 +161,9 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
         Channels.Publish(ChannelKind.Channel, channel, Encoding.UTF8.GetBytes(message));
 
     private string Describe(ReplicaId server, bool isPrimary) => isPrimary
-        ? $"master {gateway.Settings.SentinelName} {AddressOf(server)}"
+        ? $"master {settings.SentinelName} {AddressOf(server)}"
         : $"slave {SentinelInstances.NameOf(ListingOf(server))} {AddressOf(server)} "
-            + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
+            + $"@ {settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
 
     private string AddressOf(ReplicaId server)
     {
@@ -165,7 +173,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
 
     /// <summary>All subscribers get the same event, so the address at which one of them has connected replaces a wildcard.</summary>
     private ServerListing ListingOf(ReplicaId server) => ServerListing.IsWildcard(_listings[server].AnnouncedHost)
-        && gateway.Clients.All.FirstOrDefault(static client => client is { IsSentinel: true, Subscriptions.Total: > 0 }) is { } subscriber
+        && clients.All.FirstOrDefault(static client => client is { IsSentinel: true, Subscriptions.Total: > 0 }) is { } subscriber
             ? _listings[server].SeenFrom(subscriber.LocalHost)
             : _listings[server];
 }

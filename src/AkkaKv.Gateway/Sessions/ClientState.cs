@@ -7,6 +7,7 @@ using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
@@ -17,7 +18,9 @@ namespace AkkaKv.Gateway.Sessions;
 /// The identity, options and session state of one client. The thread that owns the client's <see cref="CommandProcessor"/> changes it. Any
 /// thread may read it, as CLIENT LIST does, and call the members that say so.
 /// </summary>
-internal sealed class ClientState(GatewayContext gateway, IClientConnection connection, long id, EndPoint? remote, EndPoint? local)
+internal sealed class ClientState(
+    IClientConnection connection, long id, EndPoint? remote, EndPoint? local, GatewaySettings settings, RuntimeSettings runtime,
+    ServerStatistics statistics, Channels channels, Monitors monitors)
 {
     private bool _skipsCurrent;
     private volatile bool _isClosing;
@@ -28,8 +31,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public long Id { get; } = id;
 
-    /// <summary>When the client connected, in milliseconds of <see cref="GatewayContext.Now"/>.</summary>
-    public long ConnectedAt { get; } = gateway.Now;
+    /// <summary>When the client connected, in milliseconds of <see cref="GatewaySettings.Now"/>.</summary>
+    public required long ConnectedAt { get; init; }
 
     /// <summary>The client's endpoint; null if the client had already disconnected when it was accepted.</summary>
     public EndPoint? Remote => remote;
@@ -42,7 +45,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public string LocalHost => $"{(IPEndPoint.TryParse(LocalAddress, out var endpoint) ? endpoint.Address : IPAddress.Loopback)}";
 
     /// <summary>True if the client has connected to the Sentinel port.</summary>
-    public bool IsSentinel { get; } = gateway.IsSentinelPort(local);
+    public required bool IsSentinel { get; init; }
 
     /// <summary>True if keys only have to be in this shard: for the application that embeds the server, and for an import.</summary>
     public bool MayCrossSlots { get; set; }
@@ -61,16 +64,14 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The role that INFO last reported to StackExchange.Redis outside cluster mode; null if it has reported none.</summary>
     public bool? IsReplicaInInfo { get; set; }
 
-    public Authentication Authentication { get; } = new(gateway, gateway.Now, isOptional: gateway.IsSentinelPort(local));
+    public required Authentication Authentication { get; init; }
 
     /// <inheritdoc cref="Authentication.User"/>
     public User? User => Authentication.User;
 
-    public BlockingState Blocking { get; } = new(gateway, connection);
+    public required BlockingState Blocking { get; init; }
 
-    public MemoryCharge Memory { get; } = new(gateway.ClientMemory);
-
-    public PublisherOrder Publisher => field ??= new(gateway, this);
+    public required MemoryCharge Memory { get; init; }
 
     /// <summary>The command that is running, or that ran last.</summary>
     public CommandSpec? LastCommand { get; set; }
@@ -88,9 +89,9 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public bool IsResp3 { get; set; }
 
-    public long AgeSeconds => (gateway.Now - ConnectedAt) / 1000;
+    public long AgeSeconds => (settings.Now - ConnectedAt) / 1000;
 
-    public long IdleSeconds => Math.Max(0, gateway.Now - connection.Status.LastReceivedAt) / 1000;
+    public long IdleSeconds => Math.Max(0, settings.Now - connection.Status.LastReceivedAt) / 1000;
 
     public bool NoEvict { get; set; }
 
@@ -145,7 +146,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>True while the client waits for the end of CLIENT PAUSE.</summary>
     public bool IsHeldByPause => connection.Status.Wait == WaitReason.Pause;
 
-    public bool IsMonitor => gateway.Monitors.IsActive && gateway.Monitors.Has(this);
+    public bool IsMonitor => monitors.IsActive && monitors.Has(this);
 
     public bool IsSubscriberOrMonitor => Subscriptions is { Total: > 0 } || IsMonitor;
 
@@ -166,9 +167,9 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public bool IsBackingUp => LastCommand?.Parent == CommandTable.BeginBackup.Parent;
 
     /// <summary>The client-output-buffer-limit of the client's class. The class normal excludes backups and this process.</summary>
-    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.Runtime.OutputLimits.PubSub
+    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? runtime.OutputLimits.PubSub
         : IsInProcess || IsBackingUp ? default
-        : gateway.Runtime.OutputLimits.Normal;
+        : runtime.OutputLimits.Normal;
 
     /// <summary>Why the server has disconnected the client, for the log; null if it has not.</summary>
     public string? DropReason => Volatile.Read(ref _dropReason);
@@ -188,7 +189,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <remarks>The messages of an idle client have not been offered to it yet, so it is the server that they wait for.</remarks>
     public bool IsStalled(long now) => connection.Status is { AwaitsClient: true } status
         && !(Memory.IsIdle && Messages?.WireBytes + status.BorrowedBytes > 0)
-        && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
+        && now >= Deadline.After(Memory.LastProgressAt, settings.StallTime);
 
     /// <summary>Lists the messages that <see cref="HeldBytes"/> includes. Callable from any thread.</summary>
     public IEnumerable<ClientMessage> HeldMessages()
@@ -213,14 +214,14 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public void Evict(string reason)
     {
         if (Drop($"{reason}; this client held {HeldBytes} bytes"))
-            gateway.Statistics.CountClientEviction();
+            statistics.CountClientEviction();
     }
 
     /// <summary>Drops the client because of its <see cref="OutputLimit"/>. Callable from any thread.</summary>
     public void DropForOutput()
     {
         if (Drop($"its unread output reached client-output-buffer-limit ({OutputLimit})"))
-            gateway.Statistics.CountOutputDisconnection();
+            statistics.CountOutputDisconnection();
     }
 
     /// <summary>Returns true if a change was made by a request of this client. Callable from any thread.</summary>
@@ -242,14 +243,14 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public void ExpectMessages()
     {
         if (Messages is null)
-            Interlocked.CompareExchange(ref _messages, new MessageQueue(gateway.Channels), null);
+            Interlocked.CompareExchange(ref _messages, new MessageQueue(channels), null);
     }
 
     /// <summary>Prepares the client to subscribe, and returns its subscriptions.</summary>
     public Subscriptions ExpectSubscriptions()
     {
         ExpectMessages();
-        return Subscriptions ??= new Subscriptions(IsSentinel ? gateway.Sentinel!.Channels : gateway.Channels, this);
+        return Subscriptions ??= new Subscriptions(channels, this);
     }
 
     /// <summary>
@@ -272,8 +273,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>Turns client-side caching off.</summary>
     public void StopTracking()
     {
-        if (Tracker is { } tracker)
-            gateway.TrackedKeys!.End(tracker);
+        Tracker?.Stop();
         Tracker = null;
     }
 
@@ -281,7 +281,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public void StopMessages()
     {
         StopTracking();
-        gateway.Monitors.Remove(this);
+        monitors.Remove(this);
         Messages?.Close();
         if (Subscriptions is { Total: > ReadSet.InlineKeysMax } many)
             ThreadPool.UnsafeQueueUserWorkItem(static all => all.Clear(), many, preferLocal: false);
@@ -316,7 +316,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public void Reset(ReplyWriter replies)
     {
         StopTracking();
-        gateway.Monitors.Remove(this);
+        monitors.Remove(this);
         Name = "";
         IsResp3 = replies.IsResp3 = false;
         NoEvict = NoTouch = false;

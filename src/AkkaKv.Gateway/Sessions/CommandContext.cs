@@ -1,5 +1,8 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -24,9 +27,15 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     private int _commandsLeft;
     private bool _isLocalReplyTooLarge;
 
-    public GatewayContext Gateway => gateway;
+    /// <summary>The server's services, for the static handlers of <see cref="LocalCommand"/>s.</summary>
+    public GatewayContext Gateway { get; } = gateway;
 
-    public ClientState Client => client;
+    public IReplicaView View { get; } = gateway.View;
+
+    /// <inheritdoc cref="GatewayContext.Settings"/>
+    public GatewaySettings Settings { get; } = gateway.Settings;
+
+    public ClientState Client { get; } = client;
 
     /// <inheritdoc cref="ILoopResources.Now"/>
     public long Now => loop.Now;
@@ -37,7 +46,9 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>The memory of <see cref="Replies"/>; 0 without a writer.</summary>
     public long ReplyMemoryBytes => _replies?.MemoryBytes ?? 0;
 
-    public MemoryReservation Reservation { get; } = new(gateway, client);
+    public MemoryReservation Reservation { get; } = new(gateway.Settings, gateway.ClientMemory, client);
+
+    public PublisherOrder Publisher => field ??= new(Settings, Gateway.Publications, Gateway.Receipts, Gateway.ScriptMessages, Client);
 
     /// <summary>The first chunk of the current command's reply.</summary>
     public ReadOnlySpan<byte> Reply => Replies.From(_replyStart).Span;
@@ -46,7 +57,7 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     public int ReplyBytes => Replies.Length - _replyStart;
 
     /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
-    public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
+    public bool IsReplyTooLarge => ReplyBytes > Settings.ReplyBytesMax;
 
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 
@@ -54,7 +65,9 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     public ConditionWait Condition { get; } = new();
 
     /// <summary>The applied index of this server when the current command arrived.</summary>
-    public LogIndex WaitIndex => Condition.Since ?? gateway.View.State.AppliedIndex;
+    public LogIndex WaitIndex => Condition.Since ?? View.State.AppliedIndex;
+
+    public TransactionQueue GetOrCreateTransaction() => Client.Transaction ??= Gateway.CreateTransaction();
 
     /// <summary>Renews the time slice, and borrows a reply writer if there is none. Runs on the loop's thread.</summary>
     public void BeginTimeSlice()
@@ -63,7 +76,7 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
         if (_replies is not null)
             return;
         _replies = loop.Replies.Take();
-        _replies.IsResp3 = client.IsResp3;
+        _replies.IsResp3 = Client.IsResp3;
     }
 
     /// <summary>Returns the reply writer to the loop, if it is empty. Runs on the loop's thread.</summary>
@@ -84,8 +97,8 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// </summary>
     public bool TryHoldLocalReply()
     {
-        _isLocalReplyTooLarge |= ReplyBytes > gateway.Settings.LocalReplyBytesMax
-            || (ReplyBytes > ClientMemory.ShortBytesMax && !client.Memory.TryHold(ReplyMemoryBytes));
+        _isLocalReplyTooLarge |= ReplyBytes > Settings.LocalReplyBytesMax
+            || (ReplyBytes > ClientMemory.ShortBytesMax && !Client.Memory.TryHold(ReplyMemoryBytes));
         return !_isLocalReplyTooLarge;
     }
 

@@ -12,11 +12,12 @@ namespace AkkaKv.Gateway.Sessions;
 /// Keeps one client's commands behind what must precede them, whatever their route: current users, invalidations,
 /// CLIENT PAUSE and the client's earlier messages. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class CommandGates(CommandContext context, WriteExecutor writes, ProcessorWaits waits, AccessGate access, PushWriter pushes)
+internal sealed class CommandGates(
+    CommandContext context, WriteExecutor writes, ProcessorWaits waits, AccessGate access, PushWriter pushes, ClientRegistry clients,
+    ClientMemory clientMemory, ShardChannelMonitor shardChannels, TrackedKeys trackedKeys)
 {
-    private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
-    private readonly InvalidationBarrier _invalidations = new(context.Gateway, context.Client.Connection);
+    private readonly InvalidationBarrier _invalidations = new(trackedKeys, context.Client.Connection);
     private ReplyHold? _hold;
 
     /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
@@ -44,7 +45,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
                 return ProcessorStep.Send;
         }
 
-        if (_gateway.Clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel
+        if (clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel
             && pause.Delays(command, arguments, _client.Transaction, context.Now))
         {
             return writes.IsEmpty ? waits.WaitFor(WaitReason.Pause, pause.Until) : waits.Submit();
@@ -57,7 +58,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     /// <param name="mark">See <see cref="ReplicaCall.InvalidationMark"/>.</param>
     public ProcessorStep AppendInvalidations(long mark)
     {
-        _hold ??= new ReplyHold(_gateway.Clients, _gateway.TrackedKeys!, _client);
+        _hold ??= new ReplyHold(clients, trackedKeys, _client);
         if (!_hold.TryRelease(_client.Tracker!, mark, context.Now))
             return waits.Hold(Continuation.AfterTrackedWrites, WaitReason.Invalidations, _hold.Until);
 
@@ -72,10 +73,10 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
         if (_client.Messages is not { } messages || !MayReceiveMessages())
             return false;
         if (_client.Subscriptions is { HasLostSlots: true } subscriptions)
-            _gateway.ShardChannels.Unsubscribe(_client, subscriptions);
+            shardChannels.Unsubscribe(_client, subscriptions);
 
         // Each subscriber copies the messages that it is about to send, so thousands of them must take few at a time.
-        pushes.Write(context.Replies, _gateway.ClientMemory.IsShort ? ClientMemory.ShortBytesMax : CommandProcessor.OutputBytesMax);
+        pushes.Write(context.Replies, clientMemory.IsShort ? ClientMemory.ShortBytesMax : CommandProcessor.OutputBytesMax);
         return messages.Count > 0;
     }
 
@@ -92,7 +93,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     /// <summary>Returns the step that keeps a command's messages behind the client's earlier ones; null if there is none.</summary>
     private ProcessorStep? AwaitEarlierMessages(CommandSpec command)
     {
-        var publisher = _client.Publisher;
+        var publisher = context.Publisher;
         if (writes.Batch.HasScripts && publisher.Broadcasts(command))
             return waits.Submit();
         if (publisher.Check(command, context.Now) is not { } until)

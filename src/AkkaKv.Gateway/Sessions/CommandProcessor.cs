@@ -5,6 +5,7 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Search;
@@ -34,13 +35,18 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>A write batch of this many bytes is worth one more receive to see whether its pipeline continues.</summary>
     private const int PipelineBytesMin = 2 * 1024;
 
-    private readonly GatewayContext _gateway;
+    private readonly RequestLimits _limits;
+    private readonly ClientMemory _clientMemory;
+    private readonly Channels _channels;
+    private readonly DefinitionForwarder _definitions;
+    private readonly SearchService _search;
     private readonly ILoopResources _loop;
     private readonly CommandContext _context;
     private readonly ReadExecutor _reads;
     private readonly WriteExecutor _writes;
     private readonly CurrentCommand _current;
     private readonly AccessGate _access;
+    private readonly CommandValidator _validator;
     private ForwardedChange? _forwarded;
 
     /// <summary><see cref="ClientMemory.IsShort"/> as of the current step, so that a pipeline does not read it for each command.</summary>
@@ -49,21 +55,37 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>The route of the command that runs on the thread pool.</summary>
     private Route _route;
 
+    /// <summary>Creates the parts of the processor, and gives each the services that it uses.</summary>
     public CommandProcessor(GatewayContext gateway, ClientState client, ILoopResources loop)
     {
-        (_gateway, Client, _loop) = (gateway, client, loop);
+        Client = client;
+        _loop = loop;
+        _limits = gateway.Limits;
+        _clientMemory = gateway.ClientMemory;
+        _channels = gateway.Channels;
+        _definitions = gateway.Definitions;
+        _search = gateway.Search;
         _context = new CommandContext(gateway, client, loop);
-        Requests = new RequestCursor(gateway, client, _context.Reservation);
-        Call = new ReplicaCall(gateway, client, loop);
+        Requests = new RequestCursor(
+            gateway.View, gateway.Limits, gateway.Topology, gateway.ClientMemory, gateway.UsersMonitor, client, _context.Reservation);
+        Call = new ReplicaCall(_context, gateway.KeyValue, gateway.ClientMemory, gateway.TrackedKeys);
         Pushes = new PushWriter(gateway.Channels, client);
-        Recorder = new CommandRecorder(gateway, client, Requests, loop);
-        _reads = new ReadExecutor(_context, Requests);
-        _writes = new WriteExecutor(_context, Requests, Call, Recorder);
+        Recorder = new CommandRecorder(
+            gateway.Settings, gateway.View, gateway.Statistics, gateway.SlowLog, gateway.Latency, client, Requests, loop);
+        _reads = new ReadExecutor(
+            _context, Requests, gateway.Runtime, gateway.ClientMemory, gateway.Notifier, gateway.RecentLog, gateway.ExpensiveReads,
+            gateway.LargeReads, gateway.Search);
+        var batch = new WriteBatch(
+            gateway.View, gateway.Limits, gateway.ClientMemory, gateway.Scripts, Recorder.CountBatchedError, Recorder.CountBatchedLookup);
+        _writes = new WriteExecutor(_context, Requests, batch, Call, Recorder, gateway.Topology, gateway.ClientMemory, gateway.Monitors);
         Meter = new ClientMeter(_context, Requests, _writes, Pushes);
-        _current = new CurrentCommand(_context, Requests, _reads, _writes, Recorder, Meter);
-        Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter);
-        _access = new AccessGate(gateway, client, loop, Requests, Waits, Call);
-        Gates = new CommandGates(_context, _writes, Waits, _access, Pushes);
+        _current = new CurrentCommand(
+            _context, Requests, _reads, _writes, Recorder, Meter, gateway.Runtime, gateway.SlowLog, gateway.Monitors);
+        Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter, gateway.ClientMemory);
+        _access = new AccessGate(gateway.View, gateway.UsersMonitor, client, loop, Requests, Waits, Call);
+        _validator = new CommandValidator(_context, gateway.Topology, gateway.Denials);
+        Gates = new CommandGates(
+            _context, _writes, Waits, _access, Pushes, gateway.Clients, gateway.ClientMemory, gateway.ShardChannels, gateway.TrackedKeys);
     }
 
     public ClientState Client { get; }
@@ -116,7 +138,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Executes buffered requests until something is needed from the connection. Runs on the loop's thread.</summary>
     public ProcessorStep Advance()
     {
-        _isMemoryShort = _gateway.ClientMemory.IsShort;
+        _isMemoryShort = _clientMemory.IsShort;
         var step = Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
         while (step == ProcessorStep.Continue)
             step = ProcessRequest();
@@ -147,7 +169,7 @@ internal sealed class CommandProcessor : IDisposable
         Requests.Dispose();
         _context.Dispose();
         _context.Reservation.End();
-        _gateway.ClientMemory.Evictor.Remove(Client.Memory);
+        _clientMemory.Evictor.Remove(Client.Memory);
         Call.OnConnectionEnded(Client.Memory.ConnectionBytes + Meter.KeptBytes);
     }
 
@@ -178,7 +200,7 @@ internal sealed class CommandProcessor : IDisposable
                 when Call.Status != ReplyStatus.Committed:
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
-                return _current.Fail(StatusErrors.For(Call.Status, _gateway.View));
+                return _current.Fail(StatusErrors.For(Call.Status, _context.View));
             case Continuation.AfterSlowRead when _reads is { Outcome: ReadOutcome.Escalate or ReadOutcome.Restart, HasFailedAttempt: true }:
                 Meter.EndReservation(); // The read may wait long for its permit, or for memory that other such reads hold.
                 return Follow(_reads.Outcome, isTimed: true);
@@ -269,15 +291,15 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep Execute(CommandSpec command, RequestArguments arguments)
     {
         var logsDenial = _writes.IsEmpty || Client.IsInTransaction;
-        var shard = _gateway.View.State.Shard;
-        var error = _access.Error ?? CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
+        var shard = _context.View.State.Shard;
+        var error = _access.Error ?? _validator.Validate(command, arguments, shard, Requests.IsInline, logsDenial);
         Recorder.BeginCommand(command);
         if (error is not null)
             return Reject(error);
         if (shard is ({ IsMoving: true } or { IsSuspended: true }) && HoldBack(shard, command, arguments) is { } step)
             return step;
-        if (_gateway.Graphs.HoldsWrites && !Waits.IsDraining
-            && _current.Vectors.Check(_gateway.Graphs, command, arguments, Client.Database, _context.Now) is { } until)
+        if (_search.Graphs.HoldsWrites && !Waits.IsDraining
+            && _current.Vectors.Check(_search.Graphs, command, arguments, Client.Database, _context.Now) is { } until)
         {
             return _writes.IsEmpty ? Waits.WaitFor(WaitReason.Index, until) : Waits.Submit();
         }
@@ -353,7 +375,7 @@ internal sealed class CommandProcessor : IDisposable
         if (route.Kind == RouteKind.Forwarded)
             return Forward((Operation)command, arguments);
         if (Client.ActiveTracker is { } tracker && command is Operation read)
-            _gateway.TrackedKeys!.Track(tracker, read, arguments);
+            tracker.Track(read, arguments);
         if (route.Kind == RouteKind.LocalAfterWait && _context.Condition.Check(_context, (LocalCommand)command, arguments) is { } until
             && !Waits.IsDraining)
         {
@@ -380,7 +402,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         if (route.Kind != RouteKind.Local || Requests.Bytes <= ClientMemory.SmallWorkBytesMax)
             return ReserveOutcome.Granted;
-        var copies = PubSubCommands.IsPublish(command) && !_gateway.Channels.IsEmpty ? 2L : 1L;
+        var copies = PubSubCommands.IsPublish(command) && !_channels.IsEmpty ? 2L : 1L;
         return _context.Reservation.Reserve(Requests.HeldBytes + (copies * Requests.Bytes));
     }
 
@@ -388,7 +410,7 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep? AwaitMemory(ReserveOutcome outcome) => outcome switch
     {
         ReserveOutcome.MustWait => Waits.AwaitMemory(),
-        ReserveOutcome.Refused => _current.Fail(_gateway.ClientMemory.Error),
+        ReserveOutcome.Refused => _current.Fail(_clientMemory.Error),
         _ => null,
     };
 
@@ -407,7 +429,7 @@ internal sealed class CommandProcessor : IDisposable
         var blocking = Client.Blocking;
         if (!blocking.IsBlocked)
         {
-            var error = _gateway.Validate(operation, arguments);
+            var error = _limits.Validate(operation, arguments);
             if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(arguments)) is { } refusal)
                 return _current.Fail(refusal);
             if (error is not null)
@@ -417,7 +439,7 @@ internal sealed class CommandProcessor : IDisposable
             if (((IBlockingCommand)operation).HasRelativeIds(arguments) && !_reads.TryResolve())
                 return Follow(ReadOutcome.NeedsReplica, isTimed: false);
             if (!Client.Memory.TryKeep(BlockingState.BytesOf(arguments.Count, Requests.Bytes)))
-                return _current.Fail(_gateway.ClientMemory.Error);
+                return _current.Fail(_clientMemory.Error);
             blocking.Block(operation, Requests.Arguments, Client.Database, _loop.Now);
         }
 
@@ -441,7 +463,8 @@ internal sealed class CommandProcessor : IDisposable
 
     private ProcessorStep Forward(Operation operation, RequestArguments arguments)
     {
-        if ((_forwarded ??= new ForwardedChange(_context)).Validate(operation, arguments) is { } error)
+        _forwarded ??= new ForwardedChange(_context, _limits, _definitions);
+        if (_forwarded.Validate(operation, arguments) is { } error)
             return _current.Fail(error);
 
         // Shard 0 trusts this server's permission check, which must not rest on the users that a new shard had before it joined.
@@ -491,17 +514,17 @@ internal sealed class CommandProcessor : IDisposable
 
     /// <summary>Returns null if the client must not wait any longer.</summary>
     private ProcessorStep? WaitForSlot() =>
-        !Waits.IsDraining && _current.Slots.NextCheck(_gateway.View.State.Shard, _loop.Now, _gateway.Settings.RequestTimeout) is { } until
+        !Waits.IsDraining && _current.Slots.NextCheck(_context.View.State.Shard, _loop.Now, _context.Settings.RequestTimeout) is { } until
             ? Waits.WaitFor(WaitReason.Slot, until)
             : null;
 
     private ProcessorStep WaitForIndex() =>
-        !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, _reads.AwaitedIndex, _loop.Now) is { } until
+        !Waits.IsDraining && _current.Index.NextCheck(_context.View.State, _reads.AwaitedIndex, _loop.Now) is { } until
             ? Waits.WaitFor(WaitReason.Index, until)
-            : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, _reads.AwaitedIndex));
+            : _current.Fail(IndexWait.ErrorFor(_context.View.State, _reads.AwaitedIndex));
 
     private ProcessorStep WaitForDisk() =>
-        !Waits.IsDraining && _current.Disk.NextCheck(_loop.Now, _gateway.Settings.RequestTimeout) is { } until
+        !Waits.IsDraining && _current.Disk.NextCheck(_loop.Now, _context.Settings.RequestTimeout) is { } until
             ? Waits.WaitFor(WaitReason.Disk, until)
             : _current.Fail(DiskWait.Error);
 

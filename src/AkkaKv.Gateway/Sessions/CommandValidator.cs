@@ -4,6 +4,8 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.RedisTypes.Keys;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
@@ -11,7 +13,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>The checks that every request passes before it is routed: name, arity, feature level, permissions, mode and slot.</summary>
-internal static class CommandValidator
+internal sealed class CommandValidator(CommandContext context, ServerTopology topology, DenialLog denials)
 {
     /// <summary>The bytes of a name and of its arguments that the error for an unknown command repeats.</summary>
     private const int ShownBytesMax = 128;
@@ -20,8 +22,7 @@ internal static class CommandValidator
     /// <param name="shard">Null if the store is not part of a deployment.</param>
     /// <param name="isInline">True if the request was a line of text.</param>
     /// <param name="logsDenial">False if a rejected request will be checked again, so that ACL LOG counts it once.</param>
-    public static string? Validate(
-        CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard, bool isInline, bool logsDenial)
+    public string? Validate(CommandSpec command, RequestArguments arguments, ShardState? shard, bool isInline, bool logsDenial)
     {
         var client = context.Client;
         if (command == CommandTable.Unknown || (command is FtPart && !client.IsInProcess))
@@ -30,9 +31,9 @@ internal static class CommandValidator
             return Errors.WrongNumberOfArguments(command.Name);
         if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
-        if (command is Operation { Level: > 1 } newer and not KeysInSlot && newer.Level > context.Gateway.View.State.Level)
+        if (command is Operation { Level: > 1 } newer and not KeysInSlot && newer.Level > context.View.State.Level)
             return Errors.NotYetSupported(command.Name);
-        if (client.User is not { IsUnrestricted: true } && CheckPermissions(context, command, arguments, logsDenial) is { } rejection)
+        if (client.User is not { IsUnrestricted: true } && CheckPermissions(command, arguments, logsDenial) is { } rejection)
             return rejection;
         if (client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
         {
@@ -43,10 +44,10 @@ internal static class CommandValidator
         // An HTTP upload that is sent to this port by mistake also starts with PUT.
         if (command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8))
             return RejectUnknown(client, arguments);
-        return context.Gateway.Topology.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
+        return topology.IsClusterMode && !client.IsSentinel ? CheckSlot(command, arguments, shard) : null;
     }
 
-    private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard)
+    private string? CheckSlot(CommandSpec command, RequestArguments arguments, ShardState? shard)
     {
         var client = context.Client;
         var error = CommandRouter.Locate(command, arguments, shard, client.MayCrossSlots, out var slot);
@@ -57,12 +58,12 @@ internal static class CommandValidator
         // would pass for that of the shard which the store has replaced, and an empty index for that of the deployment.
         var needsSlots = slot is not null || command == CommandTable.BeginBackup || command is ShardedRead or DefinitionCommand
             || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
-        return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
-            ? StatusErrors.ForNoSlots(context.Gateway.View)
+        return error is null && shard is null && needsSlots && context.Settings.AwaitsDeployment
+            ? StatusErrors.ForNoSlots(context.View)
             : error;
     }
 
-    private static string? CheckPermissions(CommandContext context, CommandSpec command, RequestArguments arguments, bool logsDenial)
+    private string? CheckPermissions(CommandSpec command, RequestArguments arguments, bool logsDenial)
     {
         if (context.Client.IsSentinel)
             return null; // Its commands are open to anonymous clients, so a user must not be allowed less.
@@ -71,7 +72,7 @@ internal static class CommandValidator
         if (user.Authorize(command, arguments) is not { } denial)
             return null;
         if (logsDenial)
-            context.Gateway.Denials.Add(denial, user.Name, context);
+            denials.Add(denial, user.Name, context);
         return denial.ToError(user.Name);
     }
 

@@ -21,7 +21,7 @@ internal sealed class ConditionWait
         var now = context.Now;
         if (Since is null)
         {
-            Since = context.Gateway.View.State.AppliedIndex;
+            Since = context.View.State.AppliedIndex;
             _deadline = command.GetTimeout(arguments) is { } timeout ? Deadline.OfTimeout(now, timeout) : now;
         }
 

@@ -17,9 +17,9 @@ namespace AkkaKv.Gateway.Sessions;
 /// completion. Used by the thread that owns the processor.
 /// </summary>
 internal sealed class CurrentCommand(
-    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder, ClientMeter meter)
+    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder, ClientMeter meter,
+    RuntimeSettings runtime, SlowLog slowLog, Monitors monitors)
 {
-    private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
 
     /// <summary>What the attempts so far have shown, such as <see cref="RoutingFlags.Escalated"/>.</summary>
@@ -51,7 +51,7 @@ internal sealed class CurrentCommand(
             CursorCommands.Open(context, cursor);
         var startsOver = _client.Blocking.MayRetry
             ? BlockingState.IsEmptyReply(context.Reply)
-            : PubSubCommands.IsPublish(requests.Command!) && _client.Publisher.MustRetry(context.Reply, context.Now);
+            : PubSubCommands.IsPublish(requests.Command!) && context.Publisher.MustRetry(context.Reply, context.Now);
         if (!startsOver)
             return Complete(isTimed: isTimed);
         context.DiscardReply();
@@ -75,7 +75,7 @@ internal sealed class CurrentCommand(
         recorder.CountReply(command, context.Reply, isRejected, reads.Keys);
         if (_client.TakeReplySuppression() && !PubSubCommands.IsConfirmation(command, context.Reply))
             context.DiscardReply();
-        if (isTimed || _gateway.SlowLog.TimesEachCommand)
+        if (isTimed || slowLog.TimesEachCommand)
             recorder.CountTime();
         return End(isRejected);
     }
@@ -84,8 +84,8 @@ internal sealed class CurrentCommand(
     public ProcessorStep End(bool isRejected)
     {
         var command = requests.Command!;
-        if (_gateway.Monitors.IsActive && !isRejected && !_client.IsSentinel && !requests.IsBufferTaken)
-            _gateway.Monitors.Publish(_client, command, requests.Arguments);
+        if (monitors.IsActive && !isRejected && !_client.IsSentinel && !requests.IsBufferTaken)
+            monitors.Publish(_client, command, requests.Arguments);
         _client.EndCommand(command);
         context.Condition.End();
         Slots.EndCommand();
@@ -117,13 +117,13 @@ internal sealed class CurrentCommand(
             flags |= RoutingFlags.HasPendingWrites;
         if (_client.User is not { IsUnrestricted: true })
             flags |= RoutingFlags.RestrictedUser;
-        if (_client.ActiveTracker is not null || _gateway.Runtime.NotifiesMisses)
+        if (_client.ActiveTracker is not null || runtime.NotifiesMisses)
             flags |= RoutingFlags.ObservesReads;
         if (_client.Blocking.IsBlocked)
             flags |= RoutingFlags.Blocked;
         if (command is LocalCommand { IsSlow: { } isSlow } && isSlow(context, arguments))
             flags |= RoutingFlags.Slow;
-        if (_gateway.View.State.Shard is not null && DefinitionChanges.IsChange(command, arguments))
+        if (context.View.State.Shard is not null && DefinitionChanges.IsChange(command, arguments))
             flags |= RoutingFlags.ChangesDeployment;
         return flags;
     }

@@ -36,7 +36,7 @@ internal enum Continuation : byte
 /// </summary>
 internal sealed class ProcessorWaits(
     CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, ReplicaCall call, CommandRecorder recorder,
-    ClientMeter meter)
+    ClientMeter meter, ClientMemory clientMemory)
 {
     public Continuation Next { get; set; }
 
@@ -144,7 +144,7 @@ internal sealed class ProcessorWaits(
 
     private void ChargeBeforeWait()
     {
-        if (!requests.Input.IsEmpty && context.Gateway.ClientMemory.IsShort)
+        if (!requests.Input.IsEmpty && clientMemory.IsShort)
             requests.Input.Release();
         context.Client.Memory.OnAwaitingServer();
         meter.Update();

@@ -3,12 +3,14 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.RedisTypes.Streams;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Transactions;
 
@@ -48,16 +50,15 @@ internal enum ReadOutcome : byte
 /// Executes the current command as a linearizable read outside the log: under the lease, or on the replica's thread. A read that is too
 /// slow for either pins its items, and continues on the thread pool. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class ReadExecutor : IDisposable
+internal sealed class ReadExecutor(
+    CommandContext context, RequestCursor requests, RuntimeSettings runtime, ClientMemory clientMemory, KeyspaceNotifier notifier,
+    RecentLog recentLog, ConcurrencyLimiter expensiveReads, ConcurrencyLimiter largeReads, SearchService search) : IDisposable
 {
-    private readonly CommandContext _context;
-    private readonly GatewayContext _gateway;
-    private readonly RequestCursor _requests;
-    private readonly ReadMemory _memory;
-    private readonly Permit _permit;
-    private readonly Permit _largePermit;
-    private readonly Action<Item?> _readKey;
+    private readonly ReadMemory _memory = new(context, requests, clientMemory);
+    private readonly Permit _permit = new(expensiveReads, context.Client.Connection);
+    private readonly Permit _largePermit = new(largeReads, context.Client.Connection);
     private readonly RecordItem _borrowed = new();
+    private Action<Item?>? _readKey;
 
     /// <summary>The kind of the read. <see cref="RouteKind.Blocking"/> reads only what resolves the arguments.</summary>
     private RouteKind _kind;
@@ -74,24 +75,8 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Null unless the current command is an aggregation.</summary>
     private CursorHandover? _handover;
 
-    public ReadExecutor(CommandContext context, RequestCursor requests)
-    {
-        (_context, _gateway, _requests) = (context, context.Gateway, requests);
-        _memory = new ReadMemory(context, requests);
-        _permit = new Permit(_gateway.ExpensiveReads, context.Client.Connection);
-        _largePermit = new Permit(_gateway.LargeReads, context.Client.Connection);
-        _readKey = ReadKey;
-        OnReplica = state =>
-        {
-            _isInline = false;
-            ReadStore(state);
-            HoldReply(isOnReplica: true);
-            IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.SlotPaused;
-        };
-    }
-
     /// <summary>Repeats the read that returned <see cref="ReadOutcome.NeedsReplica"/>. Runs on the replica's thread.</summary>
-    public Action<KeyValueState> OnReplica { get; }
+    public Action<KeyValueState> OnReplica => field ??= ReadOnReplica;
 
     /// <summary>The result of the most recent attempt.</summary>
     public ReadOutcome Outcome { get; private set; }
@@ -109,13 +94,13 @@ internal sealed class ReadExecutor : IDisposable
     public bool HasFailedAttempt { get; private set; }
 
     /// <summary>The cursor that a finished read has left instead of a reply; otherwise null.</summary>
-    public AggregateCursor? Cursor => _handover is not null && _context.ReplyBytes == 0 ? _handover.Cursor : null;
+    public AggregateCursor? Cursor => _handover is not null && context.ReplyBytes == 0 ? _handover.Cursor : null;
 
     /// <summary>Null unless the current command has had the outcome <see cref="ReadOutcome.NeedsShards"/>.</summary>
     public ShardedQuery? Sharded { get; private set; }
 
     /// <summary>The name of the index, after the outcome <see cref="ReadOutcome.IndexBehind"/>.</summary>
-    public ReadOnlySpan<byte> AwaitedIndex => _kind == RouteKind.Exec ? _awaitedIndex : _requests.Arguments[1];
+    public ReadOnlySpan<byte> AwaitedIndex => _kind == RouteKind.Exec ? _awaitedIndex : requests.Arguments[1];
 
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
@@ -123,31 +108,31 @@ internal sealed class ReadExecutor : IDisposable
     public (ReadScope Scope, ReadOnlyMemory<byte> Key) Scope =>
         IsKeyRead ? (ReadScope.Key, FirstKey.ToArray()) : (ReadScope.WholeStore, default);
 
-    private Operation Operation => (Operation)_requests.Command!;
+    private Operation Operation => (Operation)requests.Command!;
 
-    private ReadOnlySpan<byte> FirstKey => _requests.Arguments[Operation.Keys.FirstIn(_requests.Arguments)];
+    private ReadOnlySpan<byte> FirstKey => requests.Arguments[Operation.Keys.FirstIn(requests.Arguments)];
 
     private ReadEnvironment Environment => _kind == RouteKind.Exec || Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
         : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = Operation is FtAggregate ? _handover ??= new() : null }
         : BasicEnvironment;
 
-    private User? Caller => _context.Client.User is { IsUnrestricted: false } user ? user : null;
+    private User? Caller => context.Client.User is { IsUnrestricted: false } user ? user : null;
 
     /// <summary>Omits the time and the settings, which most reads do not need.</summary>
     private ReadEnvironment BasicEnvironment =>
-        new(_gateway.Settings.OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
+        new(context.Settings.OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), context.View.State.UsageClock, context.Client.NoTouch)
         {
-            Reads = _gateway.View.State.Reads,
-            Cache = _gateway.Graphs,
-            Database = _context.Client.Database,
+            Reads = context.View.State.Reads,
+            Cache = search.Graphs,
+            Database = context.Client.Database,
         };
 
     private ReadEnvironment FullEnvironment => BasicEnvironment with
     {
-        Now = _gateway.View.UnixMicroseconds / 1000,
-        Policy = ClusterConfig.MemoryLimitOf(_gateway.View).Policy,
-        Observer = _context.Client.ActiveTracker,
-        Settings = _gateway.View.State.Settings,
+        Now = context.View.UnixMicroseconds / 1000,
+        Policy = ClusterConfig.MemoryLimitOf(context.View).Policy,
+        Observer = context.Client.ActiveTracker,
+        Settings = context.View.State.Settings,
         Caller = Caller,
     };
 
@@ -158,7 +143,7 @@ internal sealed class ReadExecutor : IDisposable
         if (_pinned is null)
             Outcome = ReadUnderLease();
         if (Outcome != ReadOutcome.Done)
-            _context.DiscardReply();
+            context.DiscardReply();
         if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld && !IsLarge))
         {
             HoldReply(isOnReplica: false);
@@ -166,17 +151,17 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         _pinned = null;
-        var (environment, database) = (_memory.Allow(Environment, IsLarge), _context.Client.Database);
+        var (environment, database) = (_memory.Allow(Environment, IsLarge), context.Client.Database);
         using (pinned)
         {
             var isWithinLimits = pinned is PinnedTransaction transaction
-                ? PinnedReply.TryWrite(_context, transaction, environment)
-                : Operation.TryReadPinned(_requests.Arguments, (ReadSet)pinned, _context.Replies, environment);
+                ? PinnedReply.TryWrite(context, transaction, environment)
+                : Operation.TryReadPinned(requests.Arguments, (ReadSet)pinned, context.Replies, environment);
             if (isWithinLimits || (!_memory.TryRaise() && IsLarge))
             {
                 Outcome = ReadOutcome.Done;
                 if (!HoldReply(isOnReplica: false))
-                    _context.Client.Database = database; // The transaction may have had a SELECT.
+                    context.Client.Database = database; // The transaction may have had a SELECT.
                 return Outcome;
             }
         }
@@ -218,9 +203,9 @@ internal sealed class ReadExecutor : IDisposable
     /// </summary>
     public bool TryAdmit()
     {
-        var command = _requests.Command!;
+        var command = requests.Command!;
         var isExpensive = _pinned?.IsSlow == true
-            || (command is Operation operation ? operation.IsExpensiveRead(_requests.Arguments) : command.Is(CommandFlags.IteratesKeys));
+            || (command is Operation operation ? operation.IsExpensiveRead(requests.Arguments) : command.Is(CommandFlags.IteratesKeys));
         if (IsLarge ? _largePermit.TryAcquire() : !isExpensive || _permit.TryAcquire())
             return true;
         Unpin();
@@ -238,15 +223,15 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
     public void NotifyMisses()
     {
-        if (Keys.LookedUp == Keys.Found || !_gateway.Runtime.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
+        if (Keys.LookedUp == Keys.Found || !runtime.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
             return;
-        var (keys, database) = (Operation.Keys, _context.Client.Database);
-        var arguments = _requests.Arguments;
+        var (keys, database) = (Operation.Keys, context.Client.Database);
+        var arguments = requests.Arguments;
         var last = keys.LastIn(arguments);
         for (var i = keys.FirstIn(arguments); i > 0 && i <= last; i += keys.Step)
         {
-            if (_gateway.View.State.Peek(arguments[i], database, ItemAccess.View) is null)
-                _gateway.Notifier?.OnMissed(database, arguments[i]);
+            if (context.View.State.Peek(arguments[i], database, ItemAccess.View) is null)
+                notifier.OnMissed(database, arguments[i]);
         }
     }
 
@@ -262,16 +247,24 @@ internal sealed class ReadExecutor : IDisposable
 
     public void Dispose() => EndCommand();
 
+    private void ReadOnReplica(KeyValueState state)
+    {
+        _isInline = false;
+        ReadStore(state);
+        HoldReply(isOnReplica: true);
+        IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.SlotPaused;
+    }
+
     /// <summary>Returns false, and drops the reply, if there is no memory for it now. A read can simply be repeated.</summary>
     private bool HoldReply(bool isOnReplica)
     {
-        if (Outcome != ReadOutcome.Done || _context.ReplyBytes <= ClientMemory.ShortBytesMax)
+        if (Outcome != ReadOutcome.Done || context.ReplyBytes <= ClientMemory.ShortBytesMax)
             return true;
         var outcome = _memory.ReserveForReply(isOnReplica);
         if (outcome != ReserveOutcome.Granted)
-            _context.AbandonReply();
+            context.AbandonReply();
         if (outcome == ReserveOutcome.Refused)
-            _context.Replies.Error(_gateway.ClientMemory.Error);
+            context.Replies.Error(clientMemory.Error);
         Outcome = outcome == ReserveOutcome.MustWait ? ReadOutcome.NeedsMemory : ReadOutcome.Done;
         return outcome == ReserveOutcome.Granted;
     }
@@ -281,16 +274,16 @@ internal sealed class ReadExecutor : IDisposable
         switch (_kind)
         {
             case RouteKind.Watch:
-                return TransactionCommands.TryWatch(_context, _requests.Arguments, null) ? ReadOutcome.Done : ReadOutcome.NeedsReplica;
+                return TransactionCommands.TryWatch(context, requests.Arguments, null) ? ReadOutcome.Done : ReadOutcome.NeedsReplica;
             case RouteKind.Exec:
                 Outcome = ReadOutcome.Done;
                 return OutcomeIf(TryReadStore() || (Outcome == ReadOutcome.Escalate && _pinned is null));
         }
 
         var operation = Operation;
-        if (operation.CheckAt(Features.Current, _requests.Arguments) is { } error)
+        if (operation.CheckAt(Features.Current, requests.Arguments) is { } error)
         {
-            _context.Replies.Error(error);
+            context.Replies.Error(error);
             return ReadOutcome.Done;
         }
 
@@ -303,8 +296,8 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         // Each shard reads linearizably, so this server need not.
-        if (!IsKeyRead && operation is ShardedRead && _gateway.View.State is { Shard: { } shard } state
-            && NeedsShards(shard, state.Indexes.Catalog.Find(_requests.Arguments[1])))
+        if (!IsKeyRead && operation is ShardedRead && context.View.State is { Shard: { } shard } state
+            && NeedsShards(shard, state.Indexes.Catalog.Find(requests.Arguments[1])))
         {
             return ReadOutcome.NeedsShards;
         }
@@ -324,29 +317,29 @@ internal sealed class ReadExecutor : IDisposable
 
     private bool TryReadKey()
     {
-        var isValid = _gateway.View.Reads.TryBorrow(FirstKey, _readKey, _borrowed, _context.Client.Database);
+        var isValid = context.View.Reads.TryBorrow(FirstKey, _readKey ??= ReadKey, _borrowed, context.Client.Database);
         _borrowed.Clear();
         return isValid;
     }
 
-    private bool TryReadStore() => _gateway.View.Reads.TryRead(this, static (state, reads) => reads.ReadStore(state));
+    private bool TryReadStore() => context.View.Reads.TryRead(this, static (state, reads) => reads.ReadStore(state));
 
     /// <summary>Runs the read, or its fast part, against a state. May run several times; the last result counts.</summary>
     private void ReadStore(KeyValueState state)
     {
-        _context.DiscardReply();
+        context.DiscardReply();
         Unpin();
         Outcome = ReadOutcome.Done;
         switch (_kind)
         {
             case RouteKind.KeyRead:
-                ReadKey(state.Peek(FirstKey, _context.Client.Database));
+                ReadKey(state.Peek(FirstKey, context.Client.Database));
                 break;
             case RouteKind.StoreRead:
                 ReadKeys(state);
                 break;
             case RouteKind.Watch:
-                TransactionCommands.TryWatch(_context, _requests.Arguments, state);
+                TransactionCommands.TryWatch(context, requests.Arguments, state);
                 break;
             case RouteKind.Exec:
                 ReadTransaction(state);
@@ -360,17 +353,17 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
     private void ReadTransaction(KeyValueState state)
     {
-        var (transaction, environment) = (_context.Client.Transaction!, _memory.WithoutAllowance(FullEnvironment));
+        var (transaction, environment) = (context.Client.Transaction!, _memory.WithoutAllowance(FullEnvironment));
         var hasInlineBudget = _isInline || transaction.CanBePinned;
-        if (transaction.Read(state, _context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
+        if (transaction.Read(state, context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
         {
             Outcome = ReadOutcome.SlotPaused;
             return;
         }
 
         // A transaction that exceeds its budget has no reply. Only a pinned one has the replies of its local commands.
-        var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0;
-        if (isWithinBudget && (transaction.LocalCommands is null || !TransactionReply.IsExecuted(_context.Reply)))
+        var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, context.ReplyBytes) : context.ReplyBytes > 0;
+        if (isWithinBudget && (transaction.LocalCommands is null || !TransactionReply.IsExecuted(context.Reply)))
             return;
         IsLarge |= !hasInlineBudget;
         if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
@@ -392,7 +385,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Returns false if the shard does not serve the slot. The reply is then a redirect, or the read must wait.</summary>
     private bool IsServed(KeyValueState state)
     {
-        var access = state.Shard?.Admit(Operation, _requests.Arguments, _context.Replies) ?? SlotAccess.Served;
+        var access = state.Shard?.Admit(Operation, requests.Arguments, context.Replies) ?? SlotAccess.Served;
         if (access != SlotAccess.Served)
             (Outcome, Keys) = (access == SlotAccess.Paused ? ReadOutcome.SlotPaused : ReadOutcome.Done, default);
         return access == SlotAccess.Served;
@@ -401,21 +394,21 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Runs a single-key read, or its fast part. May run several times; the last result counts.</summary>
     private void ReadKey(Item? item)
     {
-        _context.DiscardReply();
+        context.DiscardReply();
         (Outcome, _pinned, Keys) = (ReadOutcome.Done, null, (1, item is null ? 0 : 1));
-        if (!IsServed(_gateway.View.State))
+        if (!IsServed(context.View.State))
             return;
         var operation = Operation;
-        var arguments = _requests.Arguments;
+        var arguments = requests.Arguments;
         if (ReadSet.CanRunInline(operation, arguments, item))
         {
-            var isDone = operation.TryReadInline(arguments, item, _context.Replies, Environment, out var work);
-            _context.CountWork(work);
+            var isDone = operation.TryReadInline(arguments, item, context.Replies, Environment, out var work);
+            context.CountWork(work);
             if (isDone)
                 return;
         }
 
-        Escalate(ReadSet.Of(operation, item!, _gateway.View.State, _context.Client.Database));
+        Escalate(ReadSet.Of(operation, item!, context.View.State, context.Client.Database));
     }
 
     private void ReadKeys(KeyValueState state)
@@ -423,8 +416,8 @@ internal sealed class ReadExecutor : IDisposable
         if (!IsServed(state))
             return;
         var operation = Operation;
-        var arguments = _requests.Arguments;
-        var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
+        var arguments = requests.Arguments;
+        var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database);
         Keys = readSet.CountKeys();
         if (readSet.Index is { } opened && operation is ShardedRead && NeedsShards(opened.Shard, opened.Listed))
             Outcome = ReadOutcome.NeedsShards;
@@ -440,54 +433,54 @@ internal sealed class ReadExecutor : IDisposable
     {
         if (!ShardedRead.NeedsShards(shard, index, Caller))
             return false;
-        (Sharded ??= new ShardedQuery(_context)).Target = (shard!, index!);
+        (Sharded ??= new ShardedQuery(context, search.Parts)).Target = (shard!, index!);
         return true;
     }
 
     private bool TryReadInline(ReadSet readSet)
     {
         var environment = _memory.WithoutAllowance(Environment);
-        var isDone = Operation.TryReadInline(_requests.Arguments, readSet, _context.Replies, environment, out var work);
-        _context.CountWork(work);
+        var isDone = Operation.TryReadInline(requests.Arguments, readSet, context.Replies, environment, out var work);
+        context.CountWork(work);
         return isDone;
     }
 
     private void Escalate(IPinnedRead? pinned)
     {
-        _context.AbandonReply();
+        context.AbandonReply();
         (Outcome, _pinned) = (ReadOutcome.Escalate, pinned);
     }
 
     private void Resolve(KeyValueState state)
     {
         Outcome = ReadOutcome.Restart;
-        if (_requests.Command is not IBlockingCommand blocking)
+        if (requests.Command is not IBlockingCommand blocking)
             return;
-        if (!_context.Client.Blocking.IsBlocked)
-            _requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
-        if (state.Shard?.FindUnserved(Operation, _requests.Arguments) is not null)
+        if (!context.Client.Blocking.IsBlocked)
+            requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
+        if (state.Shard?.FindUnserved(Operation, requests.Arguments) is not null)
             Outcome = ReadOutcome.SlotPaused; // The stream may be about to arrive, so its absence here means nothing.
         else
-            _requests.Rewritten = blocking.ResolveRelativeIds(_requests.Arguments, state, _context.Client.Database);
+            requests.Rewritten = blocking.ResolveRelativeIds(requests.Arguments, state, context.Client.Database);
     }
 
     /// <summary>Reads a bounded part of the change log from disk.</summary>
     private ReadOutcome ReadChangeLog()
     {
-        var memory = _gateway.ClientMemory;
-        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, (memory.ReservableBytes - memory.KeptBytes) / 2);
-        var log = new ChangeLog(_gateway.View.State, _gateway.Log, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
-        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies);
+        var availableBytes = clientMemory.ReservableBytes - clientMemory.KeptBytes;
+        var replyBytesMax = (int)Math.Min(context.Settings.OrdinaryReplyBytesMax, availableBytes / 2);
+        var log = new ChangeLog(context.View.State, recentLog, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
+        var rest = ((IChangeLogCommand)Operation).ReadLog(requests.Arguments, log, context.Replies);
         _memory.NeededBytes = log.NeededBytes;
         HasFailedAttempt = log.NeededBytes > 0;
         if (HasFailedAttempt)
             return ReadOutcome.Restart;
-        _requests.Rewritten = rest ?? _requests.Rewritten;
-        var blocking = _context.Client.Blocking;
+        requests.Rewritten = rest ?? requests.Rewritten;
+        var blocking = context.Client.Blocking;
         if (log.IsAwaitingDisk && !blocking.MayRetry)
             return ReadOutcome.DiskBehind;
         if (log.IsAwaitingDisk)
-            blocking.PollDisk(_context.Now);
+            blocking.PollDisk(context.Now);
         return log.IsAtEnd ? ReadOutcome.Done : ReadOutcome.Restart;
     }
 

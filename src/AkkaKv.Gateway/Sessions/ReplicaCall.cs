@@ -4,6 +4,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Gateway.Tracking;
 
 namespace AkkaKv.Gateway.Sessions;
 
@@ -12,7 +13,8 @@ namespace AkkaKv.Gateway.Sessions;
 /// <see cref="CommandProcessor"/> starts a request, and any thread completes it, which sends <see cref="ClientSignals.Resume"/>. A reply
 /// that arrives after the client gave up is ignored, and such a client sends no further request.
 /// </summary>
-internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, ILoopResources loop) : IClientReplySink, IClientReadSink
+internal sealed class ReplicaCall(
+    CommandContext context, IActorRef keyValue, ClientMemory clientMemory, TrackedKeys trackedKeys) : IClientReplySink, IClientReadSink
 {
     private const int Idle = 0;
     private const int Waiting = 1;
@@ -29,7 +31,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     private LogIndex? _keptReadIndex;
     private long _giveUpAt = Deadline.Never;
 
-    public ClientState Client => client;
+    public ClientState Client { get; } = context.Client;
 
     /// <summary>The outcome of the request, once it has completed.</summary>
     public ReplyStatus Status { get; private set; }
@@ -55,19 +57,20 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     public bool IsWithdrawn => Volatile.Read(ref _abandoned)?.IsOverdue == true;
 
     /// <inheritdoc/>
-    public bool PrecedesScript => _synchronization is not null && client is { LastCommand: ScriptOperation, IsInTransaction: false };
+    public bool PrecedesScript => _synchronization is not null && Client is { LastCommand: ScriptOperation, IsInTransaction: false };
 
-    private AbandonedRequest Abandoned => LazyInitializer.EnsureInitialized(ref _abandoned, () => new AbandonedRequest(gateway));
+    private AbandonedRequest Abandoned =>
+        LazyInitializer.EnsureInitialized(ref _abandoned, () => new AbandonedRequest(context.Settings, clientMemory));
 
     /// <summary>The time to wait. A running replica replies within its request timeout, or within two for a read.</summary>
-    private TimeSpan Timeout => gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
+    private TimeSpan Timeout => context.Settings.ReplicaReplyDeadline ?? ((3 * context.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
 
     /// <param name="memoryBytes">The memory that the commands keep alive.</param>
     public void Submit(ReadOnlyMemory<byte> commands, int count, int memoryBytes)
     {
         Begin(isRead: false);
-        client.Memory.SubmittedBytes = memoryBytes;
-        gateway.KeyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong }, ActorRefs.NoSender);
+        Client.Memory.SubmittedBytes = memoryBytes;
+        keyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong }, ActorRefs.NoSender);
     }
 
     /// <summary>Waits until the replica is up to date for a key, or for the whole store.</summary>
@@ -79,7 +82,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
         _read = read;
         _synchronization = read is null ? request : null;
         Begin(isRead: true);
-        gateway.KeyValue.Tell(request, ActorRefs.NoSender);
+        keyValue.Tell(request, ActorRefs.NoSender);
     }
 
     /// <summary>Lets a read of the data use the <see cref="ClientRead.ReadIndex"/> that a read of the users has just obtained.</summary>
@@ -96,7 +99,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
             return;
 
         // A working replica may take longer while large commands delay it (rule R27).
-        if (gateway.View.Status is { DelaysRequests: true, Ready: true })
+        if (context.View.Status is { DelaysRequests: true, Ready: true })
             Interlocked.CompareExchange(ref _giveUpAt, Deadline.After(now, Timeout), giveUpAt);
         else
             GiveUp();
@@ -129,7 +132,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     public void OnConnectionEnded(long keptBytes)
     {
         if (IsAbandoned)
-            Abandoned.Charge(client.Memory.SubmittedBytes, keptBytes);
+            Abandoned.Charge(Client.Memory.SubmittedBytes, keptBytes);
     }
 
     public void OnReply(ClientReply reply)
@@ -137,16 +140,16 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
         if (!TryClaimForReply())
             return;
 
-        client.Memory.SubmittedBytes = 0;
+        Client.Memory.SubmittedBytes = 0;
         Results = reply.Results;
-        InvalidationMark = gateway.TrackedKeys?.Mark ?? 0;
+        InvalidationMark = trackedKeys.Mark;
         _tookLong = reply.WasExpensive;
         if (reply.Times is { } times)
             Trace = (times, Stopwatch.GetTimestamp());
         Complete(reply.Status);
     }
 
-    public void OnPublished(LogIndex index) => client.Publisher.OnPublished(index);
+    public void OnPublished(LogIndex index) => context.Publisher.OnPublished(index);
 
     public void OnReadable(KeyValueState state)
     {
@@ -172,7 +175,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     private void Begin(bool isRead)
     {
         _isRead = isRead;
-        Volatile.Write(ref _giveUpAt, Deadline.After(loop.Now, Timeout));
+        Volatile.Write(ref _giveUpAt, Deadline.After(context.Now, Timeout));
         ClearResults();
         Volatile.Write(ref _state, Waiting);
     }
@@ -194,6 +197,6 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
         Status = status;
         Volatile.Write(ref _giveUpAt, Deadline.Never);
         Volatile.Write(ref _state, Idle);
-        client.Connection.Signal(ClientSignals.Resume);
+        Client.Connection.Signal(ClientSignals.Resume);
     }
 }

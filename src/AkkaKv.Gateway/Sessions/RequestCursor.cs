@@ -1,6 +1,7 @@
 using System.Numerics;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
@@ -16,7 +17,9 @@ namespace AkkaKv.Gateway.Sessions;
 /// A client's unprocessed input, positioned at the current request. A request stays in the buffer until its command has completed, so
 /// waiting and retrying copy nothing. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class RequestCursor(GatewayContext gateway, ClientState client, MemoryReservation reservation) : IDisposable
+internal sealed class RequestCursor(
+    IReplicaView view, RequestLimits limits, ServerTopology topology, ClientMemory clientMemory, UsersMonitor usersMonitor,
+    ClientState client, MemoryReservation reservation) : IDisposable
 {
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
@@ -115,14 +118,14 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
         {
             Command = (client.IsSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
             if (Command == ClusterCommands.Parent)
-                Command = ClusterCommands.Resolve(gateway.Topology, arguments);
+                Command = ClusterCommands.Resolve(topology, arguments);
         }
 
         return status;
     }
 
     /// <summary>Collects the keys of the upcoming reads in a loop's prefetcher.</summary>
-    public void ScanAhead(Lookahead lookahead) => _prefetched = lookahead.Scan(Input.Unread, gateway.View.State, client.Database);
+    public void ScanAhead(Lookahead lookahead) => _prefetched = lookahead.Scan(Input.Unread, view.State, client.Database);
 
     /// <summary>Prefetches the keys of the next reads if the current request is a read, and more input follows.</summary>
     public void Prefetch(ILoopResources loop, bool hasPendingWrites)
@@ -130,7 +133,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
         if (_prefetched == 0 && Input.UnreadBytes > 2 * _bytes && Command!.Is(CommandFlags.ReadOnly) && !hasPendingWrites)
         {
             ScanAhead(loop.Lookahead);
-            loop.Lookahead.Fetch(gateway.View.State);
+            loop.Lookahead.Fetch(view.State);
         }
 
         _prefetched = Math.Max(0, _prefetched - 1);
@@ -171,12 +174,12 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     /// <summary>Clients do not retry a protocol error, so the highest limits apply while the feature level is unknown.</summary>
     private void ChooseLimits(bool isAuthenticated)
     {
-        var settings = isAuthenticated ? gateway.Settings : null;
-        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.UsersMonitor.HasCaughtUp
+        var settings = isAuthenticated ? limits.Current : null;
+        _unknownLevelError = settings is null || ReferenceEquals(settings, limits.Newest) || usersMonitor.HasCaughtUp
             ? null
-            : StatusErrors.For(ReplyStatus.Loading, gateway.View);
+            : StatusErrors.For(ReplyStatus.Loading, view);
         if (_unknownLevelError is not null)
-            settings = gateway.NewestSettings;
+            settings = limits.Newest;
         if (ReferenceEquals(settings, _limitedBy))
             return;
         _limitedBy = settings;
@@ -192,7 +195,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
         var (needed, reserved) = (Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1), Input.ReservedBytes);
         var isPooled = needed <= PooledBytesMax;
         if (!isPooled && IsTooLongForLog(needed))
-            return needed > gateway.Settings.LargeReadLimits.MemoryBytes ? LargeCommandBudget.MemoryError : MemoryErrors.Command;
+            return needed > limits.Current.LargeReadLimits.MemoryBytes ? LargeCommandBudget.MemoryError : MemoryErrors.Command;
 
         // A pooled buffer doubles by itself when it is three quarters full.
         var capacity = isPooled ? (int)BitOperations.RoundUpToPowerOf2((uint)needed / 3 * 4)
@@ -210,7 +213,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
             Input.Reserve((int)Math.Clamp(reservation.Extend(others + roomy) - others, capacity, roomy));
         }
 
-        return outcome == ReserveOutcome.Refused ? gateway.ClientMemory.Error : null;
+        return outcome == ReserveOutcome.Refused ? clientMemory.Error : null;
     }
 
     /// <summary>
@@ -218,8 +221,8 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     /// <see cref="RespLimits.HeaderBytesMax"/> more than the log.
     /// </summary>
     private bool IsTooLongForLog(int bytes) =>
-        _parser.Arguments(Input.Unread) is { Count: > 0 } arguments && gateway.View.State.Features.HasLargeCommands
-        && bytes - ((arguments.Count + 1L) * RespLimits.HeaderBytesMax) > gateway.CommandBytesMax + SlackBytes
+        _parser.Arguments(Input.Unread) is { Count: > 0 } arguments && view.State.Features.HasLargeCommands
+        && bytes - ((arguments.Count + 1L) * RespLimits.HeaderBytesMax) > limits.CommandBytesMax + SlackBytes
         && CommandTable.Find(arguments[0]) is Operation operation && operation.Is(CommandFlags.Write);
 
     private RequestStatus Skip(string error)

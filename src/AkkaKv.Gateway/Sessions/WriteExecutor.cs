@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
@@ -33,8 +34,9 @@ internal enum WriteOutcome : byte
 /// a transaction get their replies through the batch too, so many pipelined transactions form one submission. Used by the thread that owns
 /// the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class WriteExecutor(CommandContext context, RequestCursor requests, ReplicaCall call, CommandRecorder recorder)
-    : IDisposable
+internal sealed class WriteExecutor(
+    CommandContext context, RequestCursor requests, WriteBatch batch, ReplicaCall call, CommandRecorder recorder, ServerTopology topology,
+    ClientMemory clientMemory, Monitors monitors) : IDisposable
 {
     /// <summary>
     /// The maximum bytes that are copied into new memory on the loop's thread. Faulting in fresh pages is much slower than the copy itself,
@@ -45,7 +47,6 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     /// <summary>The bytes that an encoded command may need beyond its request, for limits, the database and the user name.</summary>
     private const int CommandOverheadBytes = 4096;
 
-    private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
 
     /// <summary>The buffer that a large command needs: in a transaction's queue, or in the batch if that is null.</summary>
@@ -55,7 +56,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     /// <summary>The shortage when this batch began; null if its commands may add data.</summary>
     private Shortage? _shortage;
 
-    public WriteBatch Batch { get; } = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
+    public WriteBatch Batch { get; } = batch;
 
     public bool IsEmpty => Batch.IsEmpty;
 
@@ -65,7 +66,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
         get
         {
             var commands = Batch.Submitted.Span;
-            return _gateway.View.State.Shard is { IsPausing: true } shard && new OperationReader().TryRead(ref commands, out var first)
+            return context.View.State.Shard is { IsPausing: true } shard && new OperationReader().TryRead(ref commands, out var first)
                 && shard.FindUnserved(first.Operation, first.Arguments) is { } slot && shard.AccessTo(slot) == SlotAccess.Paused;
         }
     }
@@ -83,25 +84,25 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
             return obstacle;
         if (isInPlace)
         {
-            if (_gateway.Monitors.IsActive)
-                _gateway.Monitors.Publish(_client, operation, arguments);
+            if (monitors.IsActive)
+                monitors.Publish(_client, operation, arguments);
             Batch.Adopt(requests.TakeBuffer());
             _isBufferReserved = true; // An invalid command leaves the array unused.
         }
 
         if (Batch.IsEmpty)
-            _shortage = _gateway.View.Status.Shortage;
+            _shortage = context.View.Status.Shortage;
         Batch.Add(
-            operation, arguments, _gateway.View.State.Features, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
+            operation, arguments, context.View.State.Features, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
 
     /// <summary>Makes an attempt of a blocked command the only command of the batch. Returns an error if it is not allowed now.</summary>
     public string? AddAttempt(Operation operation, RequestArguments arguments)
     {
-        if (_gateway.View.Status.Shortage is { } shortage && shortage.Refuses(operation))
+        if (context.View.Status.Shortage is { } shortage && shortage.Refuses(operation))
             return StatusErrors.For(shortage.Status);
-        Batch.Add(operation, arguments, _gateway.View.State.Features, null, _client.Database, isSuppressed: false, _client.User!);
+        Batch.Add(operation, arguments, context.View.State.Features, null, _client.Database, isSuppressed: false, _client.User!);
         return null;
     }
 
@@ -120,7 +121,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     {
         var outcome = AddReply(ImmediateReply.Ok);
         if (outcome == WriteOutcome.Added)
-            (_client.Transaction ??= new TransactionQueue(_gateway)).Open(_client.Database);
+            context.GetOrCreateTransaction().Open(_client.Database);
         return outcome;
     }
 
@@ -167,7 +168,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
         var replies = transaction.UnloggedCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
 
         // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
-        var hidesRedirect = _gateway.Topology.IsClusterMode && _client.IsStackExchangeRedis;
+        var hidesRedirect = topology.IsClusterMode && _client.IsStackExchangeRedis;
         Batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
         return WriteOutcome.Added;
     }
@@ -200,7 +201,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     public void WriteReplies()
     {
         var submitted = Batch.Submitted;
-        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
+        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, context.View);
         if (Batch.IsEmpty)
             recorder.CountBatch(submitted.Span, call.Trace);
         Batch.ReleaseSubmitted(mayBeInUse: call.IsAbandoned);
@@ -212,7 +213,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     {
         var isEmpty = call.Status == ReplyStatus.Committed && BlockingState.IsEmptyReply(call.Results.Span);
         context.BeginReply();
-        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
+        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, context.View);
         Batch.ReleaseSubmitted(mayBeInUse: call.IsAbandoned);
         call.ClearResults();
         if (isEmpty)
@@ -265,6 +266,6 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     private WriteOutcome RefuseForMemory(TransactionQueue? queue)
     {
         queue?.Discard();
-        return AddReply(ImmediateReply.Error(_gateway.ClientMemory.Error));
+        return AddReply(ImmediateReply.Error(clientMemory.Error));
     }
 }

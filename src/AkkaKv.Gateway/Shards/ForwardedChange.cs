@@ -8,7 +8,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Shards;
 
 /// <summary>One client's command while the <see cref="DefinitionForwarder"/> executes it. Used on the loop's thread.</summary>
-internal sealed class ForwardedChange(CommandContext context)
+internal sealed class ForwardedChange(CommandContext context, RequestLimits limits, DefinitionForwarder definitions)
 {
     public const string InTransactionError =
         "ERR a change of users, functions, scripts or indexes applies to all shards, and so is not allowed inside a transaction";
@@ -17,9 +17,9 @@ internal sealed class ForwardedChange(CommandContext context)
 
     /// <summary>Returns the error for a request that must not be sent to shard 0; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
-        context.Gateway.Validate(operation, arguments)
+        limits.Validate(operation, arguments)
         ?? (operation is FtCreate && context.Client.Database != 0 ? FtCreate.DatabaseError : null)
-        ?? (operation is ScriptLoad ? null : DefinitionCoordinator.FindRefusal(context.Gateway.View.State.Shard));
+        ?? (operation is ScriptLoad ? null : DefinitionCoordinator.FindRefusal(context.View.State.Shard));
 
     /// <summary>Sends the request. The connection gets <see cref="ClientSignals.Resume"/> when the wait is over.</summary>
     public void Start(Operation operation, RequestArguments arguments)
@@ -27,7 +27,7 @@ internal sealed class ForwardedChange(CommandContext context)
         var request = operation is DefinitionCommand change && context.Client.User is { IsUnrestricted: false } user
             ? DefinitionChanges.AsUser(change, arguments, user)
             : new OwnedRequest(arguments);
-        context.Gateway.Definitions.Begin(request, reply =>
+        definitions.Begin(request, reply =>
         {
             _reply = reply;
             context.Client.Connection.Signal(ClientSignals.Resume);

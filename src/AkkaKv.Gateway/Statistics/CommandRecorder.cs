@@ -15,14 +15,16 @@ namespace AkkaKv.Gateway.Statistics;
 /// client runs out of work; consecutive commands of one type share the elapsed time equally. Used by the thread that owns the
 /// <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class CommandRecorder(GatewayContext gateway, ClientState client, RequestCursor requests, ILoopResources loop)
+internal sealed class CommandRecorder(
+    GatewaySettings settings, IReplicaView view, ServerStatistics serverStatistics, SlowLog slowLog, LatencyLog latency, ClientState client,
+    RequestCursor requests, ILoopResources loop)
 {
     /// <summary>The capacity of <see cref="_batched"/> above which its memory is released after a batch.</summary>
     private const int RetainedRunsMax = 64;
 
     private const double MicrosecondsPerSecond = 1e6;
 
-    private readonly TimeProvider _time = gateway.Time;
+    private readonly TimeProvider _time = settings.Time;
 
     /// <summary>The commands of the write batch in order, run-length encoded.</summary>
     private readonly List<(CommandSpec Command, int Count)> _batched = [];
@@ -171,19 +173,19 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
         if (CommandActivities.HasListeners)
             _error ??= Encoding.ASCII.GetString(error[1..Math.Max(1, error.IndexOfAny(" \r"u8))]);
         loop.Statistics.Of(command).AddError(isRejected);
-        gateway.Statistics.CountError(error);
+        serverStatistics.CountError(error);
     }
 
-    private bool IsSlow(long ticks) => gateway.SlowLog.IsSlow(ticks * MicrosecondsPerSecond / Stopwatch.Frequency)
-        || gateway.Latency.IsSpike(ticks * 1000.0 / Stopwatch.Frequency);
+    private bool IsSlow(long ticks) => slowLog.IsSlow(ticks * MicrosecondsPerSecond / Stopwatch.Frequency)
+        || latency.IsSpike(ticks * 1000.0 / Stopwatch.Frequency);
 
     private void RecordIfSlow(long ticks, CommandSpec command, RequestArguments arguments)
     {
         if (!IsSlow(ticks))
             return;
-        var (microseconds, time) = (ticks * MicrosecondsPerSecond / Stopwatch.Frequency, gateway.View.UnixMicroseconds / 1_000_000);
-        gateway.Latency.Record(time, microseconds / 1000);
-        if (gateway.SlowLog.IsSlow(microseconds))
-            gateway.SlowLog.Add(time, microseconds, command, arguments, client);
+        var (microseconds, time) = (ticks * MicrosecondsPerSecond / Stopwatch.Frequency, view.UnixMicroseconds / 1_000_000);
+        latency.Record(time, microseconds / 1000);
+        if (slowLog.IsSlow(microseconds))
+            slowLog.Add(time, microseconds, command, arguments, client);
     }
 }

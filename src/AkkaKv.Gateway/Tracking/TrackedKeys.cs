@@ -21,7 +21,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// spurious invalidation costs only another read. With REDIRECT the invalidation may overtake the reply; Redis's documentation tells
 /// clients how to handle that.
 /// </remarks>
-internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IActorRef publisher) : ChangeRelay(channels.Memory, publisher)
+internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, ICanTell publisher) : ChangeRelay(channels.Memory, publisher)
 {
     /// <summary>Redis's tracking-table-max-keys. Beyond this limit an unchanged key is invalidated and removed.</summary>
     public const int KeysMax = 1_000_000;
@@ -72,7 +72,6 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
     /// <summary>Stops tracking for a client. Its entries are removed when their keys next change, or no client tracks any.</summary>
     public void End(Tracker tracker)
     {
-        tracker.Stop();
         foreach (var prefix in tracker.Prefixes)
         {
             if (_prefixes.Find(prefix) is { } subscribers)

@@ -63,6 +63,9 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
         _keysOfCommand = 0;
     }
 
+    /// <inheritdoc cref="TrackedKeys.Track"/>
+    public void Track(Operation operation, RequestArguments arguments) => keys.Track(this, operation, arguments);
+
     /// <summary>Tracks a read by a script or transaction. Runs on the thread that executes it, so it delays applying the log.</summary>
     public void OnRead(Operation operation, RequestArguments arguments)
     {
@@ -75,6 +78,10 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
             keys.InvalidateAll(this);
     }
 
-    /// <summary>Lets go of the client, because the table may refer to this tracker for long.</summary>
-    public void Stop() => _client = null;
+    /// <summary>Stops tracking. The table may refer to this tracker for long, so the tracker drops its reference to the client.</summary>
+    public void Stop()
+    {
+        _client = null;
+        keys.End(this);
+    }
 }

@@ -97,7 +97,7 @@ internal static class TrackingCommands
         if (context.Gateway.Clients.Find(tracker.Redirect) is { } other)
             other.ExpectMessages();
         context.Client.Tracker = tracker;
-        context.Gateway.TrackedKeys!.Begin(tracker);
+        context.Gateway.TrackedKeys.Begin(tracker);
     }
 
     private static string? Read(CommandContext context, RequestArguments arguments, Tracker? before, out Tracker tracker)
@@ -157,7 +157,7 @@ internal static class TrackingCommands
             return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
         if (!context.Client.Memory.TryKeep(Tracker.BytesOf(prefixes)))
             return context.Gateway.ClientMemory.Error;
-        tracker = new Tracker(context.Gateway.TrackedKeys!, context.Client)
+        tracker = new Tracker(context.Gateway.TrackedKeys, context.Client)
         {
             IsBroadcast = isBroadcast,
             IsOptIn = isOptIn,

@@ -29,7 +29,7 @@ internal static class TransactionCommands
     /// <returns>False if the read must go to the replica.</returns>
     public static bool TryWatch(CommandContext context, RequestArguments arguments, KeyValueState? state)
     {
-        var transaction = context.Client.Transaction ??= new TransactionQueue(context.Gateway);
+        var transaction = context.GetOrCreateTransaction();
         var before = transaction.Watched.Count;
         for (var i = 1; i < arguments.Count; i++)
         {

@@ -11,6 +11,7 @@ using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -21,7 +22,8 @@ namespace AkkaKv.Gateway.Transactions;
 /// The state of one client's transaction: the watched keys, and the commands queued since MULTI. Used by the thread that owns the
 /// <see cref="CommandProcessor"/>; other threads read its counts for CLIENT LIST.
 /// </summary>
-internal sealed class TransactionQueue(GatewayContext gateway)
+internal sealed class TransactionQueue(
+    IReplicaView view, RequestLimits limits, ClientMemory clientMemory, AbsentKeyMonitor absentKeys, ScriptEncoder scripts)
 {
     /// <summary>The most local commands of a transaction that run on the event loop. More run on the thread pool.</summary>
     private const int InlineCommandsMax = 512;
@@ -99,14 +101,14 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// True if PUBLISH goes through the log, where it keeps its position among the messages of the scripts. It would overtake a queued
     /// change of subscriptions there, which takes effect only while the reply is written.
     /// </summary>
-    private bool LogsMessages => _hasMessages && HasScripts && !_changesSubscriptions && gateway.View.State.Features.OrdersAllMessages;
+    private bool LogsMessages => _hasMessages && HasScripts && !_changesSubscriptions && view.State.Features.OrdersAllMessages;
 
     /// <summary>True if the local commands, which run while the reply of EXEC is written, need the thread pool.</summary>
     public bool HasSlowReply { get; private set; }
 
     public int Count => _commands.Count + (LocalCommands?.Count ?? 0);
 
-    public WatchList Watched { get; } = new(gateway.View, gateway.AbsentKeys);
+    public WatchList Watched { get; } = new(view, absentKeys);
 
     /// <summary>The memory that the transaction holds.</summary>
     public long MemoryBytes => ObjectBytes + _commands.GrownBytes + (_prepared?.GrownBytes ?? 0) + _localBytes + Watched.MemoryBytes;
@@ -152,11 +154,11 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
-        var features = gateway.View.State.Features;
+        var features = view.State.Features;
         if (Transaction.CommandsMaxAt(features) is var commandsMax && Count >= commandsMax)
             return $"ERR a transaction cannot have more than {commandsMax} commands";
         if (command is Operation operation)
-            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, features);
+            return operation.ValidateShape(arguments, limits.Current.KeyBytesMax, limits.Current.ValueBytesMax, features);
         return _expensiveCommands == ExpensiveCommandsMax && IsExpensive(command, isSlow)
             ? $"ERR max-command-time allows {ExpensiveCommandsMax} slow server commands, such as CLIENT LIST, in one transaction"
             : null;
@@ -171,7 +173,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (command is Operation operation)
         {
-            _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
+            _commands.Write(operation, arguments, limits.Current.ValueBytesMax, _database);
             HasScripts |= operation is ScriptOperation;
             _needsCaller |= operation.NeedsCaller;
             _hasQueries |= operation.IsQuery;
@@ -205,7 +207,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public byte[]? Prepare(User user, Tracker? tracker, MemoryCharge memory)
     {
         if (OnlyReads && tracker is not null)
-            Track(gateway.TrackedKeys!, tracker);
+            Track(tracker);
         if (IsAborted)
             return Aborted;
         if (_isCrossSlot)
@@ -216,7 +218,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             return ImmediateReply.Error(denial.ToError(user.Name));
         if (Watched.IsViolated)
             return ImmediateReply.NullArray;
-        if (gateway.View.Status.Shortage is { } shortage && (_flags & (shortage.RefusedFlags | CommandFlags.GrowsValue)) != 0)
+        if (view.Status.Shortage is { } shortage && (_flags & (shortage.RefusedFlags | CommandFlags.GrowsValue)) != 0)
             return ImmediateReply.Error(StatusErrors.For(shortage.Status));
         return AddContext(user, memory);
     }
@@ -228,7 +230,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         var logsMessages = LogsMessages;
         (_prepared, UnloggedCommands) = (null, LocalCommands);
         var namesUser = _needsCaller && !user.IsUnrestricted;
-        if (!namesUser && (!HasScripts || (gateway.Scripts.NeedsNoContext(user) && !logsMessages)))
+        if (!namesUser && (!HasScripts || (scripts.NeedsNoContext(user) && !logsMessages)))
             return null;
 
         var (reader, prepared, unlogged) = (new OperationReader(), new OperationWriter(), new List<QueuedCommand>());
@@ -239,7 +241,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             {
                 locals++;
                 if (logsMessages && PubSubCommands.IsPublish(local.Command))
-                    gateway.Scripts.WriteMessage(prepared, local.Arguments, isSharded: local.Command == CommandTable.ShardPublish);
+                    scripts.WriteMessage(prepared, local.Arguments, isSharded: local.Command == CommandTable.ShardPublish);
                 else
                     unlogged.Add(local);
             }
@@ -247,7 +249,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             {
                 Invariant.Holds(reader.TryRead(ref commands, out var command));
                 if (command.Operation is ScriptOperation || (namesUser && command.Operation.NeedsCaller))
-                    gateway.Scripts.Write(prepared, command, user);
+                    scripts.Write(prepared, command, user);
                 else
                     prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
             }
@@ -257,7 +259,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
             // The buffer is copied when it grows, and again into the batch.
             if (!memory.TryHold(2L * prepared.GrownBytes))
-                return ImmediateReply.Error(gateway.ClientMemory.Error);
+                return ImmediateReply.Error(clientMemory.Error);
         }
 
         (_prepared, UnloggedCommands) = (prepared, unlogged.Count > 0 ? unlogged : null);
@@ -280,12 +282,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Registers the keys that the transaction reads for client-side caching.</summary>
-    private void Track(TrackedKeys keys, Tracker tracker)
+    private void Track(Tracker tracker)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;
         while (reader.TryRead(ref commands, out var command))
-            keys.Track(tracker, command.Operation, command.Arguments);
+            tracker.Track(command.Operation, command.Arguments);
     }
 
     /// <summary>Encodes the transaction as one command.</summary>
@@ -314,7 +316,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public PinnedTransaction Pin(KeyValueState state, long now) => new(_commands.Written.ToArray(), state, now);
 
     /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>
-    private bool HasLostShardChannel => _slot is { } slot && gateway.View.State.Shard?.Owns(slot) == false
+    private bool HasLostShardChannel => _slot is { } slot && view.State.Shard?.Owns(slot) == false
         && LocalCommands?.Exists(static local => CommandRouter.RoutedArgumentsOf(local.Command).First > 0) == true;
 
     /// <summary>
@@ -322,10 +324,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// thread, without a permit.
     /// </summary>
     private long ExpensiveCommandsMax =>
-        Math.Max(InlineCommandsMax, gateway.Settings.TimeScale * (long)LargeCommandLimits.OrdinaryTime.TotalMilliseconds);
+        Math.Max(InlineCommandsMax, limits.Current.TimeScale * (long)LargeCommandLimits.OrdinaryTime.TotalMilliseconds);
 
     /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
-    private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, gateway.Settings.TransactionBytesMax);
+    private long BytesMax => Math.Min(limits.Current.RespLimits.RequestBytesMax, limits.Current.TransactionBytesMax);
 
     /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, within that of one command.</summary>
     private long PreparedBytesMax => Math.Min(Math.Max(BytesMax, Limits.TransactionWorkBytesMax) * 3 / 2, Limits.UploadedValueBytesMax);

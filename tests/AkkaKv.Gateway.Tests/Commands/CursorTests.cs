@@ -26,7 +26,7 @@ public sealed class CursorTests : IDisposable
         Do(["FT.CREATE i PREFIX 1 k SCHEMA n NUMERIC", .. Enumerable.Range(1, 5).Select(static n => $"HSET k{n} n {n}")]);
     }
 
-    private CursorTable Cursors => _fixture.Context.Cursors;
+    private CursorTable Cursors => _fixture.Context.Search.Cursors;
 
     public void Dispose()
     {

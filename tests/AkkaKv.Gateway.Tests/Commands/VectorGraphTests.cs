@@ -1,4 +1,6 @@
 using System.Text;
+using Akka.Actor;
+using Akka.Event;
 using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Tests.Routing;
@@ -19,14 +21,14 @@ public sealed class VectorGraphTests : IDisposable
         Create(client);
         Add(client, from: 0, count: 2100);
 
-        await Wait.UntilAsync(() => Task.FromResult(fixture.Context.Graphs is { Count: 1, Lag: 0 }));
+        await Wait.UntilAsync(() => Task.FromResult(fixture.Context.Search.Graphs is { Count: 1, Lag: 0 }));
 
         Assert.Single(Directory.GetFiles(_folder.At("graphs")));
         Assert.Contains("search_vector_graphs:1\r\nsearch_vectors_not_in_graphs:0", client.Execute(["INFO", "search"])[0].Text);
         string[] query = ["FT.SEARCH", "i", "*=>[KNN 1 @v $q]", "NOCONTENT", "DIALECT", "2", "PARAMS", "2", "q", VectorOf(77)];
         Assert.Equal("[1, v:77]", client.Execute(query)[0].ToString());
         client.Execute(["FT.DROPINDEX", "i"]);
-        await Wait.UntilAsync(() => Task.FromResult(fixture.Context.Graphs.Count == 0));
+        await Wait.UntilAsync(() => Task.FromResult(fixture.Context.Search.Graphs.Count == 0));
     }
 
     [Fact]
@@ -35,13 +37,14 @@ public sealed class VectorGraphTests : IDisposable
         using var fixture = new GatewayFixture();
 
         // No thread builds the graphs of this context.
-        var gateway = new GatewayContext(fixture.Context.Settings with { Statistics = new() }, fixture.Replica, fixture.Context.KeyValue);
+        var settings = fixture.Context.Settings with { Statistics = new() };
+        var gateway = new GatewayContext(settings, fixture.Replica, fixture.Context.KeyValue, ActorRefs.Nobody, NoLogger.Instance);
         using var client = new ProcessorClient(gateway) { FrozenAt = 0 };
         Create(client);
         Add(client, from: 0, count: 1100);
-        gateway.Graphs.Refresh(fixture.Replica.State, now: 0);
+        gateway.Search.Graphs.Refresh(fixture.Replica.State, now: 0);
         Add(client, from: 1100, GraphRules.Default.LagMax + 1);
-        gateway.Graphs.Refresh(fixture.Replica.State, now: 0);
+        gateway.Search.Graphs.Refresh(fixture.Replica.State, now: 0);
 
         client.Execute(["HSET", "other", "v", "b"], ["HSET", "v:2", "a", "b"], ["SET", "v:text", "v"], ["HGET", "v:1", "v"]);
         client.Execute(["DEL", "v:1"], ["SELECT", "1"], ["HSET", "v:1", "v", "b"]);
@@ -49,9 +52,9 @@ public sealed class VectorGraphTests : IDisposable
         var replies = client.Execute(["SELECT", "0"], ["HSET", "v:1", "v", VectorOf(1)], ["HSET", "v:2", "v", VectorOf(2)]);
         Assert.Equal(("OK 1 0", 2000), (string.Join(' ', replies), client.Now));
 
-        gateway.Graphs.Step(10 * GraphWork.Insertion);
-        gateway.Graphs.Refresh(fixture.Replica.State, now: 0);
-        Assert.False(gateway.Graphs.HoldsWrites);
+        gateway.Search.Graphs.Step(10 * GraphWork.Insertion);
+        gateway.Search.Graphs.Refresh(fixture.Replica.State, now: 0);
+        Assert.False(gateway.Search.Graphs.HoldsWrites);
     }
 
     [Fact]

@@ -206,7 +206,7 @@ public sealed class CatchUpTests
         Assert.Equal("PONG", early.Do("PING"));
         Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
 
-        while (!early.Socket.Poll(TimeSpan.FromMilliseconds(10), SelectMode.SelectRead) && fixture.Context.Uptime < RawClient.Timeout)
+        while (!early.Socket.Poll(TimeSpan.FromMilliseconds(10), SelectMode.SelectRead) && fixture.Context.Run.Uptime < RawClient.Timeout)
             fixture.Advance(fixture.Context.Settings.LoginDeadline);
 
         Assert.Equal("", early.ReadToEnd());

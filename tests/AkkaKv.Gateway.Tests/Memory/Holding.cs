@@ -106,7 +106,7 @@ internal sealed record Holding(string Name, Func<HoldingLoad, string> Wire)
         new("cursors", static load => Repeat("FT.AGGREGATE i * LOAD * WITHCURSOR COUNT 1\r\n", load.Bytes / 50_000))
         {
             Prepare = FillIndex,
-            Clear = static fixture => fixture.Context.Cursors.Expire(long.MaxValue),
+            Clear = static fixture => fixture.Context.Search.Cursors.Expire(long.MaxValue),
         },
         new("slow log", static load => (load with { NameBytes = Math.Min(load.NameBytes, 128) }).Requests("EXISTS", 40))
         {

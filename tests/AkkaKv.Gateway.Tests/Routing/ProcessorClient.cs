@@ -18,7 +18,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     private long _skippedMilliseconds;
 
     public ProcessorClient(GatewayContext gateway) =>
-        _processor = new CommandProcessor(gateway, new ClientState(gateway, this, gateway.Clients.NextId(), null, null), this);
+        _processor = new CommandProcessor(gateway, gateway.CreateClient(this, null, null), this);
 
     public ClientState State => _processor.Client;
 

@@ -63,7 +63,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
         Assert.All(["1", "[2, b, c]", "1"], expected => Assert.Equal(expected, _client.Read().ToString()));
         var page = _client.Read().Items;
         Assert.Equal(("[1, [n, 3]]", "[[1], 0]"), (page[0].ToString(), Do($"FT.CURSOR READ i {page[1]}")));
-        Assert.Equal(0, _fixture.Context.AddPartBytes(0));
+        Assert.Equal(0, _fixture.Context.Search.Parts.Add(0));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     public void Query_fails_while_the_parts_of_others_fill_the_memory()
     {
         SendAway();
-        _fixture.Context.AddPartBytes(_fixture.Context.PartBytesMax);
+        _fixture.Context.Search.Parts.Add(_fixture.Context.Search.Parts.BytesMax);
 
         Assert.StartsWith("-TRYAGAIN the results of other queries", Do(Search), StringComparison.Ordinal);
     }
@@ -90,7 +90,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     {
         SendAway();
         _client.Do("HSET", "b", "text", new string('x', 100_000));
-        _fixture.Context.AddPartBytes(_fixture.Context.PartBytesMax / 2);
+        _fixture.Context.Search.Parts.Add(_fixture.Context.Search.Parts.BytesMax / 2);
         var gate = new TaskCompletionSource();
         var (other, small) = (_fixture.Connect(), _fixture.Connect());
 
@@ -114,13 +114,13 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
         var gate = new TaskCompletionSource();
         _gate = gate.Task;
         _client.Send(Search + "\r\n");
-        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.AddPartBytes(0) > 0, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Search.Parts.Add(0) > 0, RawClient.Timeout));
 
         Assert.Equal("1", _fixture.Connect().Do("CLIENT", "KILL", "TYPE", "NORMAL"));
 
-        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.AddPartBytes(0) == 0, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Search.Parts.Add(0) == 0, RawClient.Timeout));
         gate.SetResult();
-        Assert.Equal(0, _fixture.Context.AddPartBytes(0));
+        Assert.Equal(0, _fixture.Context.Search.Parts.Add(0));
     }
 
     [Fact]

@@ -1,0 +1,52 @@
+using System.Text;
+using Akka.Event;
+using AkkaKv.Core;
+using AkkaKv.Core.Search;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
+
+namespace AkkaKv.Gateway.Search;
+
+/// <summary>Owns the state of search that is local to this server: cursors, vector graphs and the parts of sharded queries.</summary>
+internal sealed class SearchService
+{
+    private readonly IReplicaView _view;
+    private readonly GraphBuilder _builder;
+
+    public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, ILoggingAdapter log)
+    {
+        var files = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => log.Warning("{0}", problem)) : null;
+        Cursors = new CursorTable(new TableCharge(memory, settings.LargeReadLimits.MemoryBytes / 4));
+        Graphs = new GraphCache(GraphRules.Default, files, settings.Heap);
+        Parts = new PartMemory(memory, settings.LargeReadLimits.MemoryBytes);
+        _view = view;
+        _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);
+    }
+
+    public CursorTable Cursors { get; }
+
+    public GraphCache Graphs { get; }
+
+    public PartMemory Parts { get; }
+
+    /// <summary>Deletes idle cursors, and starts to build graphs if that is needed. Runs on the gateway actor's thread.</summary>
+    public void Sweep(long now)
+    {
+        Cursors.Expire(now);
+        _builder.Check();
+    }
+
+    /// <inheritdoc cref="GraphBuilder.Stop"/>
+    public void Stop() => _builder.Stop();
+
+    /// <summary>Writes the search section of INFO.</summary>
+    public void WriteInfo(StringBuilder text)
+    {
+        var indexes = _view.State.Indexes;
+        InfoCommand.Field(text, "search_number_of_indexes", indexes.Catalog.All.Count);
+        InfoCommand.Field(text, "search_used_memory_indexes", indexes.MemoryBytes);
+        InfoCommand.Field(text, "search_global_total_user", Cursors.Count); // Redis's name for the open cursors.
+        InfoCommand.Field(text, "search_vector_graphs", Graphs.Count);
+        InfoCommand.Field(text, "search_vectors_not_in_graphs", Graphs.Lag);
+    }
+}
