@@ -14,7 +14,7 @@ namespace AkkaKv.Gateway.Access;
 /// </summary>
 internal sealed class AccessGate(
     IReplicaView view, UsersMonitor usersMonitor, ClientState client, ILoopResources loop, RequestCursor requests, ProcessorWaits waits,
-    ReplicaCall call)
+    ReplicaCall call, CurrentCommand current)
 {
     /// <summary>A command that has been blocked or paused for longer is checked again, as are those behind it.</summary>
     private const long ValidityMilliseconds = 500;
@@ -31,6 +31,7 @@ internal sealed class AccessGate(
 
     private bool _isReadBrief;
     private ReplyStatus _readStatus;
+    private Continuation? _afterRead;
 
     /// <summary>The error for the command that <see cref="Delay"/> has last let pass; null if it may be executed.</summary>
     public string? Error { get; private set; }
@@ -50,17 +51,6 @@ internal sealed class AccessGate(
         call.ForgetReadIndex();
         if (loop.Now - _knownAt > ValidityMilliseconds || (_known == UsersState.Current && view.State.AreUsersChanging))
             _known = UsersState.Unconfirmed;
-    }
-
-    /// <summary>Records the outcome of the read that <see cref="Delay"/> has begun.</summary>
-    public void OnRead(ReplyStatus status)
-    {
-        var isServed = status == ReplyStatus.Committed;
-        usersMonitor.OnRead(isServed);
-        (_readStatus, _knownAt) = (status, loop.Now);
-        _known = isServed ? UsersState.Current : _isReadBrief ? UsersState.Outdated : UsersState.Unavailable;
-        if (isServed)
-            call.KeepReadIndex();
     }
 
     /// <summary>Returns the step that must precede a command; null if the command proceeds, or gets its <see cref="Error"/>.</summary>
@@ -96,8 +86,24 @@ internal sealed class AccessGate(
                 return null;
             default:
                 _isReadBrief = step == AccessStep.ReadBriefly;
-                return waits.Synchronize(Continuation.AfterUsersRead, usersMonitor.Scope, _isReadBrief);
+                return waits.Synchronize(_afterRead ??= AfterRead, usersMonitor.Scope, _isReadBrief);
         }
+    }
+
+    /// <summary>Records the outcome of the read of the users. The command then starts over.</summary>
+    private ProcessorStep AfterRead()
+    {
+        if (call.IsAbandoned || call.Status == ReplyStatus.Killed)
+            return current.FailRead(call.Status);
+
+        var isServed = call.Status == ReplyStatus.Committed;
+        usersMonitor.OnRead(isServed);
+        _readStatus = call.Status;
+        _knownAt = loop.Now;
+        _known = isServed ? UsersState.Current : _isReadBrief ? UsersState.Outdated : UsersState.Unavailable;
+        if (isServed)
+            call.KeepReadIndex();
+        return ProcessorStep.Continue;
     }
 
     private UsersState StateFor(CommandSpec command, RequestArguments arguments)

@@ -32,17 +32,16 @@ internal enum BlockingAction
 internal sealed class BlockingState(
     GatewaySettings settings, IReplicaView view, BlockedClientRegistry blockedClients, IClientConnection connection)
 {
-    /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
-    private const int DiskPollMilliseconds = 5;
+    /// <summary>The pause before another attempt to read entries that are being written to the local disk, which wakes no client.</summary>
+    private static readonly CommandWait DiskPause = CommandWait.UntilWoken(WaitReason.DiskWhileBlocked, timeout: 5);
 
     private volatile BlockedClient? _blocked;
 
     /// <summary>Set by CLIENT UNBLOCK: the error to reply with, or "" to reply as on a timeout.</summary>
     private volatile string? _unblockError;
 
-    /// <summary>The end of the timeout; null until the command first blocks. It keeps running while the client is not queued.</summary>
-    private long? _deadline;
-    private long _diskPollAt = Deadline.Never;
+    /// <summary>In milliseconds; null until the command first blocks. The timeout keeps running while the client is not queued.</summary>
+    private long? _timeout;
 
     /// <summary>True while the client is in the wait queues of its keys.</summary>
     public bool IsBlocked => _blocked is not null;
@@ -53,7 +52,8 @@ internal sealed class BlockingState(
     /// <summary>The memory of the client's entries in the wait queues.</summary>
     public long Bytes => _blocked?.Bytes ?? 0;
 
-    public long RecheckAt => Math.Min(_deadline ?? Deadline.Never, _diskPollAt);
+    /// <summary>The end of a <see cref="BlockingAction.Wait"/>.</summary>
+    public long RecheckAt { get; private set; }
 
     /// <summary>The error of CLIENT UNBLOCK, if any.</summary>
     public string? Error => _unblockError is { Length: > 0 } error ? error : null;
@@ -74,7 +74,7 @@ internal sealed class BlockingState(
     public static long BytesOf(int keys, long nameBytes) => ((long)keys * Limits.MemoryPerToken) + nameBytes;
 
     /// <summary>Joins the wait queues of a valid request's keys.</summary>
-    public void Block(Operation operation, RequestArguments arguments, int database, long now)
+    public void Block(Operation operation, RequestArguments arguments, int database)
     {
         var command = (IBlockingCommand)operation;
         var keySpec = command.BlockingKeys;
@@ -82,7 +82,7 @@ internal sealed class BlockingState(
         var keys = new byte[((keySpec.LastIn(arguments) - first) / keySpec.Step) + 1][];
         for (var i = 0; i < keys.Length; i++)
             keys[i] = arguments[first + (i * keySpec.Step)].ToArray();
-        _deadline ??= Deadline.OfTimeout(now, command.TimeoutIn(arguments)!.Value);
+        _timeout ??= CommandWait.TimeoutOfArgument(command.TimeoutIn(arguments)!.Value);
         HasMadeLastAttempt = false;
         _unblockError = null;
         var blocked = new BlockedClient(connection, command, ChangeLog.IsReadBy(operation, arguments) ? 0 : database, keys);
@@ -92,12 +92,14 @@ internal sealed class BlockingState(
 
     /// <summary>Decides what the blocked client does next.</summary>
     /// <param name="mayWait">False to act as if the timeout had expired.</param>
-    public BlockingAction Next(RequestArguments arguments, long now, bool mayWait)
+    public BlockingAction Next(RequestArguments arguments, WaitTimer timer, long now, bool mayWait)
     {
         var blocked = _blocked!;
-        if (now >= _diskPollAt)
+        var timeoutAt = timer.NextCheck(CommandWait.UntilWoken(WaitReason.Command, _timeout!.Value), now);
+        var retryAt = timer.IsRunning(DiskPause.Reason) ? timer.NextCheck(DiskPause, now) : Deadline.Never;
+        if (retryAt is null)
         {
-            _diskPollAt = Deadline.Never;
+            timer.Stop(DiskPause.Reason);
             blocked.Wake(0);
         }
 
@@ -108,8 +110,12 @@ internal sealed class BlockingState(
             return BlockingAction.Attempt;
         }
 
-        if (_unblockError is null && now < _deadline && mayWait)
+        if (_unblockError is null && timeoutAt is not null && mayWait)
+        {
+            RecheckAt = Math.Min(timeoutAt.Value, retryAt ?? Deadline.Never);
             return BlockingAction.Wait;
+        }
+
         if (Error is not null || HasMadeLastAttempt || AreKeysProvenEmpty(blocked, arguments))
             return BlockingAction.GiveUp;
         HasMadeLastAttempt = true;
@@ -122,9 +128,6 @@ internal sealed class BlockingState(
         if (_blocked is { } blocked)
             blockedClients.WakeNext(blocked);
     }
-
-    /// <summary>Schedules another attempt, because the awaited entries are still being written to disk, which notifies no client.</summary>
-    public void PollDisk(long now) => _diskPollAt = now + DiskPollMilliseconds;
 
     /// <summary>Unblocks the client before its timeout. Returns false if it is not blocked.</summary>
     /// <param name="error">The error to reply with; null to reply as on a timeout.</param>
@@ -147,9 +150,9 @@ internal sealed class BlockingState(
     /// <summary>Ends the blocking, if the command that has completed was blocked.</summary>
     public void EndCommand()
     {
-        if (_deadline is null)
+        if (_timeout is null)
             return;
-        (_deadline, _diskPollAt) = (null, Deadline.Never);
+        _timeout = null;
         LeaveQueues();
     }
 

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Cluster;
@@ -28,7 +27,8 @@ internal static class CommandTable
 
     private static readonly ImmutableArray<CommandSpec> Known = Subcommands.Group(
     [
-        .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed) || operation is FtPart),
+        .. OperationTable.All.Where(
+            operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed) || SearchCommands.IsShardRequest(operation)),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands, .. ClusterCommands.Commands,

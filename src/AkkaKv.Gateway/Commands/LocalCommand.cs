@@ -29,6 +29,9 @@ internal sealed class LocalCommand(
     KeySpec keys = default, WaitPredicate? isDone = null)
     : CommandSpec(group, syntax, summary, flags, keys)
 {
+    /// <summary>The interval for checking <see cref="IsDone"/>. The leader reports the progress of other servers at that rate.</summary>
+    private const int PollMilliseconds = 50;
+
     public LocalHandler Run { get; } = run;
 
     /// <summary>Identifies slow requests, in addition to those with very many arguments; null if the command has none.</summary>
@@ -63,5 +66,12 @@ internal sealed class LocalCommand(
     {
         get => base.Channels;
         init => base.Channels = value;
+    }
+
+    /// <summary>Returns the wait of a request for <see cref="IsDone"/>. One with an invalid timeout does not wait.</summary>
+    public CommandWait WaitOf(RequestArguments arguments)
+    {
+        var timeout = GetTimeout(arguments) is { } milliseconds ? CommandWait.TimeoutOfArgument(milliseconds) : 0;
+        return CommandWait.Polling(WaitReason.Command, timeout, PollMilliseconds);
     }
 }

@@ -357,10 +357,10 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _processor.Meter.Update();
         _socket.Watch(_processor.Waits.Current.Reason switch
         {
-            WaitReason.Invalidations or WaitReason.Messages or WaitReason.Index or WaitReason.Disk or WaitReason.Memory => 0,
-            WaitReason.Slot when !_processor.IsSlotStalled => 0,
             WaitReason.Command when _sender.InputBytes < BlockedInputBytesMax => NativeSocket.In | NativeSocket.PeerClosed,
-            _ => NativeSocket.PeerClosed,
+            WaitReason.Command or WaitReason.Pause => NativeSocket.PeerClosed,
+            WaitReason.Slot when _processor.IsSlotStalled => NativeSocket.PeerClosed,
+            _ => 0,
         });
     }
 

@@ -17,10 +17,9 @@ internal enum ReserveOutcome : byte
 /// The memory that one client has reserved for its current command or transaction. Sizes are totals, which include what the request and
 /// the transaction already take. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory clientMemory, ClientState client)
+internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory clientMemory, ClientState client, WaitTimer timer)
 {
     private bool _isRefused;
-    private long _giveUpAt = Deadline.Never;
 
     public ClientState Client => client;
 
@@ -63,13 +62,14 @@ internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory c
     /// </summary>
     public long? Await(long now, bool mayWait)
     {
-        _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, settings.MemoryWait));
+        var wait = CommandWait.UntilWoken(WaitReason.Memory, CommandWait.TimeoutOf(settings.MemoryWait));
         var outcome = clientMemory.Reservations.Await(this);
-        if (outcome == ReserveOutcome.MustWait && mayWait && now < _giveUpAt)
-            return _giveUpAt;
+        if (outcome == ReserveOutcome.MustWait && mayWait && timer.NextCheck(wait, now) is { } until)
+            return until;
         if (outcome == ReserveOutcome.MustWait)
             clientMemory.Reservations.Leave(this);
-        (_isRefused, _giveUpAt) = (outcome != ReserveOutcome.Granted, Deadline.Never);
+        _isRefused = outcome != ReserveOutcome.Granted;
+        timer.Stop(WaitReason.Memory);
         return null;
     }
 
@@ -77,6 +77,8 @@ internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory c
     public void End()
     {
         clientMemory.Reservations.Leave(this);
-        (Bytes, _isRefused, _giveUpAt) = (0, false, Deadline.Never);
+        Bytes = 0;
+        _isRefused = false;
+        timer.Stop(WaitReason.Memory);
     }
 }

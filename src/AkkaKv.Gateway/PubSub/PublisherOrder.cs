@@ -14,17 +14,14 @@ namespace AkkaKv.Gateway.PubSub;
 /// neither. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 internal sealed class PublisherOrder(
-    GatewaySettings settings, Publications publications, Receipts receipts, ScriptMessages scriptMessages, ClientState client)
+    GatewaySettings settings, Publications publications, Receipts receipts, ScriptMessages scriptMessages, ClientState client,
+    WaitTimer timer)
 {
     /// <summary>The <see cref="Publications.Position"/> after the client's last broadcast; 0 once that has arrived.</summary>
     private long _broadcastEnd;
 
     /// <summary>The entry with the client's last script message; null once a later broadcast cannot overtake it.</summary>
     private LogIndex? _scriptEntry;
-    private long _giveUpAt = Deadline.Never;
-
-    /// <summary>Until when the current PUBLISH starts over, once it has found no room.</summary>
-    private long _retriesUntil = Deadline.Never;
 
     /// <summary>Records that the client has broadcast a message.</summary>
     public void OnBroadcast() => _broadcastEnd = publications.Position;
@@ -49,12 +46,12 @@ internal sealed class PublisherOrder(
         var isReady = (!MayOvertake(command) || HaveBroadcastsArrived(now)) && (!broadcasts || MayBroadcast(now));
         if (!isReady)
         {
-            _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, 2 * settings.PeerMessageWait));
-            if (now < _giveUpAt)
-                return now + Receipts.RetryMilliseconds;
+            var timeout = CommandWait.TimeoutOf(2 * settings.PeerMessageWait);
+            if (timer.NextCheck(CommandWait.Polling(WaitReason.Messages, timeout, Receipts.RetryMilliseconds), now) is { } until)
+                return until;
         }
 
-        _giveUpAt = Deadline.Never;
+        timer.Stop(WaitReason.Messages);
         if (MayOvertake(command))
             _broadcastEnd = 0;
         if (broadcasts && _scriptEntry is { } index)
@@ -66,12 +63,9 @@ internal sealed class PublisherOrder(
     /// Returns true if a PUBLISH outside a transaction must wait again instead of giving this reply. All waiting clients pass
     /// <see cref="Check"/> together, so others may have taken the room.
     /// </summary>
-    public bool MustRetry(ReadOnlySpan<byte> reply, long now)
-    {
-        var mustRetry = reply.StartsWith("-TRYAGAIN"u8) && now < _retriesUntil;
-        _retriesUntil = mustRetry ? Math.Min(_retriesUntil, Deadline.After(now, settings.RequestTimeout)) : Deadline.Never;
-        return mustRetry;
-    }
+    public bool MustRetry(ReadOnlySpan<byte> reply, long now) =>
+        reply.StartsWith("-TRYAGAIN"u8)
+        && timer.NextCheck(new CommandWait(WaitReason.BroadcastQueue, CommandWait.TimeoutOf(settings.RequestTimeout)), now) is not null;
 
     private bool HaveBroadcastsArrived(long now) => receipts.HasArrived(_broadcastEnd, client.Connection, now);
 

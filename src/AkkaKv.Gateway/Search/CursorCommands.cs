@@ -22,15 +22,6 @@ internal static class CursorCommands
         },
     ];
 
-    /// <summary>Writes the reply of FT.AGGREGATE with WITHCURSOR.</summary>
-    public static void Open(CommandContext context, AggregateCursor cursor)
-    {
-        if (context.Gateway.Search.Cursors.Open(cursor, context.Client.User!, context.Settings.Now, out var page) is { } error)
-            context.Replies.Error(error);
-        else
-            page.Write(context.Replies);
-    }
-
     private static void Read(CommandContext context, RequestArguments arguments)
     {
         var reader = new ArgumentReader(arguments, first: 4);

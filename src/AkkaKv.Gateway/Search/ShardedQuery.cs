@@ -30,7 +30,6 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     private readonly Lock _lock = new();
     private readonly Permit _permit = new(memory.LargeQueries, context.Client.Connection);
     private bool _needsPermit;
-    private long _queuedAt;
     private int _pending;
     private long _heldBytes;
     private bool _isEnded;
@@ -49,12 +48,13 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     /// <summary>Returns false if the client must suspend before <see cref="Ask"/>. It then holds the permit when it is resumed.</summary>
     public bool TryAdmit(long now)
     {
-        _queuedAt = now;
+        context.Timer.Restart(WaitReason.Shards, now);
         return !_needsPermit || _permit.TryAcquire();
     }
 
     /// <summary>Returns the error for a query that has waited too long for the permit; otherwise null.</summary>
-    public string? CheckQueueTime(long now, bool mayWait) => mayWait && now - _queuedAt < QueuedMillisecondsMax ? null : BusyError;
+    public string? CheckQueueTime(long now, bool mayWait) =>
+        mayWait && context.Timer.Elapsed(WaitReason.Shards, now) < QueuedMillisecondsMax ? null : BusyError;
 
     public void ReleasePermit() => _permit.Release();
 

@@ -11,7 +11,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// What a running command works with: the server, its client, its reply and its time slice. Command handlers receive it. Used by the thread
 /// that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class CommandContext(GatewayContext gateway, ClientState client, ILoopResources loop) : IDisposable
+internal sealed class CommandContext : IDisposable
 {
     /// <summary>The number of commands in a time slice, about 100 microseconds of work. The client then yields to the others.</summary>
     private const int CommandsPerTimeSlice = 512;
@@ -22,23 +22,35 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
     private const int ReceiversPerCommand = 4;
 
+    private readonly ILoopResources _loop;
     private ReplyWriter? _replies;
     private int _replyStart;
     private int _commandsLeft;
     private bool _isLocalReplyTooLarge;
+    private LogIndex? _waitIndex;
+
+    public CommandContext(GatewayContext gateway, ClientState client, ILoopResources loop)
+    {
+        Gateway = gateway;
+        View = gateway.View;
+        Settings = gateway.Settings;
+        Client = client;
+        Reservation = new MemoryReservation(Settings, gateway.ClientMemory, client, Timer);
+        _loop = loop;
+    }
 
     /// <summary>The server's services, for the static handlers of <see cref="LocalCommand"/>s.</summary>
-    public GatewayContext Gateway { get; } = gateway;
+    public GatewayContext Gateway { get; }
 
-    public IReplicaView View { get; } = gateway.View;
+    public IReplicaView View { get; }
 
     /// <inheritdoc cref="GatewayContext.Settings"/>
-    public GatewaySettings Settings { get; } = gateway.Settings;
+    public GatewaySettings Settings { get; }
 
-    public ClientState Client { get; } = client;
+    public ClientState Client { get; }
 
     /// <inheritdoc cref="ILoopResources.Now"/>
-    public long Now => loop.Now;
+    public long Now => _loop.Now;
 
     /// <summary>The unsent replies. The writer exists from <see cref="BeginTimeSlice"/> until <see cref="ReleaseReplies"/>.</summary>
     public ReplyWriter Replies => _replies!;
@@ -46,9 +58,10 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>The memory of <see cref="Replies"/>; 0 without a writer.</summary>
     public long ReplyMemoryBytes => _replies?.MemoryBytes ?? 0;
 
-    public MemoryReservation Reservation { get; } = new(gateway.Settings, gateway.ClientMemory, client);
+    public MemoryReservation Reservation { get; }
 
-    public PublisherOrder Publisher => field ??= new(Settings, Gateway.Publications, Gateway.Receipts, Gateway.ScriptMessages, Client);
+    public PublisherOrder Publisher =>
+        field ??= new(Settings, Gateway.Publications, Gateway.Receipts, Gateway.ScriptMessages, Client, Timer);
 
     /// <summary>The first chunk of the current command's reply.</summary>
     public ReadOnlySpan<byte> Reply => Replies.From(_replyStart).Span;
@@ -61,11 +74,10 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
 
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 
-    /// <summary>The wait of a command such as WAIT.</summary>
-    public ConditionWait Condition { get; } = new();
+    public WaitTimer Timer { get; } = new();
 
     /// <summary>The applied index of this server when the current command arrived.</summary>
-    public LogIndex WaitIndex => Condition.Since ?? View.State.AppliedIndex;
+    public LogIndex WaitIndex => _waitIndex ?? View.State.AppliedIndex;
 
     public TransactionQueue GetOrCreateTransaction() => Client.Transaction ??= Gateway.CreateTransaction();
 
@@ -75,7 +87,7 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
         _commandsLeft = CommandsPerTimeSlice;
         if (_replies is not null)
             return;
-        _replies = loop.Replies.Take();
+        _replies = _loop.Replies.Take();
         _replies.IsResp3 = Client.IsResp3;
     }
 
@@ -84,7 +96,7 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     {
         if (_replies is not { Length: 0 })
             return;
-        loop.Replies.Return(_replies);
+        _loop.Replies.Return(_replies);
         _replies = null;
     }
 
@@ -120,6 +132,16 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
             Replies.Ok();
         else
             Replies.Error(error);
+    }
+
+    /// <summary>Returns <see cref="WaitIndex"/>, and keeps that value until the command ends.</summary>
+    public LogIndex KeepWaitIndex() => _waitIndex ??= View.State.AppliedIndex;
+
+    /// <summary>Ends the waits of a command that has its reply or has joined the write batch.</summary>
+    public void EndCommand()
+    {
+        _waitIndex = null;
+        Timer.StopAll();
     }
 
     /// <summary>Charges one command to the time slice.</summary>

@@ -17,7 +17,7 @@ internal sealed class CommandGates(
     ClientMemory clientMemory, ShardChannelMonitor shardChannels, TrackedKeys trackedKeys)
 {
     private readonly ClientState _client = context.Client;
-    private readonly InvalidationBarrier _invalidations = new(trackedKeys, context.Client.Connection);
+    private readonly InvalidationBarrier _invalidations = new(trackedKeys, context.Client.Connection, context.Timer);
     private ReplyHold? _hold;
 
     /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
@@ -38,8 +38,8 @@ internal sealed class CommandGates(
         if ((_client.Tracker is not null || command == CommandTable.Tracking) && _invalidations.IsRaised && writes.IsEmpty
             && !_client.Blocking.IsBlocked)
         {
-            if (!_invalidations.TryLower(context.Now))
-                return waits.WaitFor(WaitReason.Invalidations, _invalidations.WaitsUntil);
+            if (_invalidations.Check(context.Now) is { } until)
+                return waits.WaitFor(WaitReason.Invalidations, until);
             WriteMessages();
             if (pushes.BorrowedBytes > 0)
                 return ProcessorStep.Send;
@@ -48,7 +48,7 @@ internal sealed class CommandGates(
         if (clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel
             && pause.Delays(command, arguments, _client.Transaction, context.Now))
         {
-            return writes.IsEmpty ? waits.WaitFor(WaitReason.Pause, pause.Until) : waits.Submit();
+            return waits.WaitFor(WaitReason.Pause, pause.Until);
         }
 
         return command.Is(CommandFlags.PubSub | CommandFlags.Script) || command == CommandTable.Exec ? AwaitEarlierMessages(command) : null;
@@ -56,11 +56,12 @@ internal sealed class CommandGates(
 
     /// <summary>Adds the invalidations that a tracking client's writes have caused to their replies, before those can be sent.</summary>
     /// <param name="mark">See <see cref="ReplicaCall.InvalidationMark"/>.</param>
-    public ProcessorStep AppendInvalidations(long mark)
+    /// <param name="retry">Repeats this call after a wait.</param>
+    public ProcessorStep AppendInvalidations(long mark, Continuation retry)
     {
-        _hold ??= new ReplyHold(clients, trackedKeys, _client);
-        if (!_hold.TryRelease(_client.Tracker!, mark, context.Now))
-            return waits.Hold(Continuation.AfterTrackedWrites, WaitReason.Invalidations, _hold.Until);
+        _hold ??= new ReplyHold(clients, trackedKeys, _client, context.Timer);
+        if (_hold.Check(_client.Tracker!, mark, context.Now) is { } until)
+            return waits.Hold(WaitReason.Invalidations, until, retry);
 
         if (_client.IsResp3)
             pushes.WriteInvalidations(context.Replies, CommandProcessor.OutputBytesMax);
@@ -96,8 +97,6 @@ internal sealed class CommandGates(
         var publisher = context.Publisher;
         if (writes.Batch.HasScripts && publisher.Broadcasts(command))
             return waits.Submit();
-        if (publisher.Check(command, context.Now) is not { } until)
-            return null;
-        return writes.IsEmpty ? waits.WaitFor(WaitReason.Messages, until) : waits.Submit();
+        return publisher.Check(command, context.Now) is { } until ? waits.WaitFor(WaitReason.Messages, until) : null;
     }
 }

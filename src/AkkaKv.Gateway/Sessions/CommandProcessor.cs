@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
@@ -39,15 +40,22 @@ internal sealed class CommandProcessor : IDisposable
     private readonly ClientMemory _clientMemory;
     private readonly Channels _channels;
     private readonly DefinitionForwarder _definitions;
-    private readonly SearchService _search;
     private readonly ILoopResources _loop;
     private readonly CommandContext _context;
     private readonly ReadExecutor _reads;
+    private readonly QueryExecutor _queries;
+    private readonly SlotGate _slots;
     private readonly WriteExecutor _writes;
     private readonly CurrentCommand _current;
     private readonly AccessGate _access;
     private readonly CommandValidator _validator;
     private ForwardedChange? _forwarded;
+
+    // Cached, so that ordinary reads and writes allocate no delegates.
+    private Continuation? _submit;
+    private Continuation? _afterReplicaRead;
+    private Continuation? _afterTrackedWrites;
+    private Action? _runOnThreadPool;
 
     /// <summary><see cref="ClientMemory.IsShort"/> as of the current step, so that a pipeline does not read it for each command.</summary>
     private bool _isMemoryShort;
@@ -64,7 +72,6 @@ internal sealed class CommandProcessor : IDisposable
         _clientMemory = gateway.ClientMemory;
         _channels = gateway.Channels;
         _definitions = gateway.Definitions;
-        _search = gateway.Search;
         _context = new CommandContext(gateway, client, loop);
         Requests = new RequestCursor(
             gateway.View, gateway.Limits, gateway.Topology, gateway.ClientMemory, gateway.UsersMonitor, client, _context.Reservation);
@@ -72,17 +79,19 @@ internal sealed class CommandProcessor : IDisposable
         Pushes = new PushWriter(gateway.Channels, client);
         Recorder = new CommandRecorder(
             gateway.Settings, gateway.View, gateway.Statistics, gateway.SlowLog, gateway.Latency, client, Requests, loop);
+        _queries = new QueryExecutor(_context, gateway.Search);
         _reads = new ReadExecutor(
             _context, Requests, gateway.Runtime, gateway.ClientMemory, gateway.Notifier, gateway.RecentLog, gateway.ExpensiveReads,
-            gateway.LargeReads, gateway.Search);
+            gateway.LargeReads, _queries);
         var batch = new WriteBatch(
             gateway.View, gateway.Limits, gateway.ClientMemory, gateway.Scripts, Recorder.CountBatchedError, Recorder.CountBatchedLookup);
         _writes = new WriteExecutor(_context, Requests, batch, Call, Recorder, gateway.Topology, gateway.ClientMemory, gateway.Monitors);
         Meter = new ClientMeter(_context, Requests, _writes, Pushes);
+        Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter, gateway.ClientMemory, AfterSubmission);
+        _slots = new SlotGate(_context.Timer);
         _current = new CurrentCommand(
-            _context, Requests, _reads, _writes, Recorder, Meter, gateway.Runtime, gateway.SlowLog, gateway.Monitors);
-        Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter, gateway.ClientMemory);
-        _access = new AccessGate(gateway.View, gateway.UsersMonitor, client, loop, Requests, Waits, Call);
+            _context, Requests, _reads, _writes, Recorder, Meter, _slots, _queries, gateway.Runtime, gateway.SlowLog, gateway.Monitors);
+        _access = new AccessGate(gateway.View, gateway.UsersMonitor, client, loop, Requests, Waits, Call, _current);
         _validator = new CommandValidator(_context, gateway.Topology, gateway.Denials);
         Gates = new CommandGates(
             _context, _writes, Waits, _access, Pushes, gateway.Clients, gateway.ClientMemory, gateway.ShardChannels, gateway.TrackedKeys);
@@ -108,7 +117,7 @@ internal sealed class CommandProcessor : IDisposable
     public CommandRecorder Recorder { get; }
 
     /// <inheritdoc cref="SlotGate.IsStalled"/>
-    public bool IsSlotStalled => _current.Slots.IsStalled;
+    public bool IsSlotStalled => _slots.IsStalled;
 
     /// <summary>
     /// True if more of a pipeline has probably arrived. A read under TLS ends with its record, so a short read does not prove otherwise.
@@ -132,14 +141,14 @@ internal sealed class CommandProcessor : IDisposable
     {
         _writes.Batch.CountGathered(bytes);
         if (bytes == 0)
-            Waits.Next = Continuation.Submit;
+            Waits.Next = _submit ??= Waits.Submit;
     }
 
     /// <summary>Executes buffered requests until something is needed from the connection. Runs on the loop's thread.</summary>
     public ProcessorStep Advance()
     {
         _isMemoryShort = _clientMemory.IsShort;
-        var step = Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
+        var step = Resume();
         while (step == ProcessorStep.Continue)
             step = ProcessRequest();
         Recorder.CountTime();
@@ -147,23 +156,13 @@ internal sealed class CommandProcessor : IDisposable
     }
 
     /// <summary>Does the work that <see cref="ProcessorStep.RunOnThreadPool"/> stands for.</summary>
-    public void RunSlowWork()
-    {
-        var work = Waits.TakeNext();
-        if (work == Continuation.ReserveBuffer)
-            _writes.ReserveBuffer();
-        else if (work == Continuation.WriteReplies)
-            WriteReplies();
-        else if (Run(_route, Requests.Command!, Requests.Arguments) == ReadOutcome.Done)
-            _current.CompleteRead(isTimed: true);
-        else
-            Waits.Next = Continuation.AfterSlowRead;
-    }
+    public void RunSlowWork() => Waits.TakeSlowWork().Invoke();
 
     /// <summary>Releases the buffers, their charge and the permits. No other thread may still be using them.</summary>
     public void Dispose()
     {
         Recorder.Flush();
+        _queries.Dispose();
         _reads.Dispose();
         _writes.Dispose();
         Requests.Dispose();
@@ -173,53 +172,14 @@ internal sealed class CommandProcessor : IDisposable
         Call.OnConnectionEnded(Client.Memory.ConnectionBytes + Meter.KeptBytes);
     }
 
+    /// <summary>Runs the continuation of the wait that has just ended, if there is one.</summary>
     private ProcessorStep Resume()
     {
-        var next = Waits.TakeNext();
+        if (Waits.TakeNext() is not { } next)
+            return ProcessorStep.Continue;
         if (Call.IsAbandoned)
             Client.Close();
-        switch (next)
-        {
-            case Continuation.Submit:
-                return Waits.Submit();
-            case Continuation.AfterSubmission when Call.Status == ReplyStatus.SlotPaused:
-                _writes.Batch.DeferAll();
-                return ProcessorStep.Continue;
-            case Continuation.AfterSubmission:
-                _writes.ReleaseBuffer();
-                if (_writes.HasSlowReplies)
-                    return Waits.RunOnThreadPool(Continuation.WriteReplies);
-                WriteReplies();
-                return Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
-            case Continuation.AfterTrackedWrites:
-                return Gates.AppendInvalidations(Call.InvalidationMark);
-            case Continuation.AfterUsersRead when Call is { IsAbandoned: false, Status: not ReplyStatus.Killed }:
-                _access.OnRead(Call.Status);
-                return ProcessorStep.Continue;
-            case Continuation.AfterReplicaRead or Continuation.AfterUsersRead or Continuation.AfterSlotSync
-                when Call.Status != ReplyStatus.Committed:
-                if (Client.IsInTransaction)
-                    Client.Transaction!.Abort(); // The command is missing from the transaction.
-                return _current.Fail(StatusErrors.For(Call.Status, _context.View));
-            case Continuation.AfterSlowRead when _reads is { Outcome: ReadOutcome.Escalate or ReadOutcome.Restart, HasFailedAttempt: true }:
-                Meter.EndReservation(); // The read may wait long for its permit, or for memory that other such reads hold.
-                return Follow(_reads.Outcome, isTimed: true);
-            case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
-                return Follow(_reads.Outcome, isTimed: true);
-            case Continuation.AfterSlotSync:
-                return ProcessorStep.Continue;
-            case Continuation.AfterForwarding:
-                return _forwarded!.TryWriteReply() ? _current.Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded);
-            case Continuation.AfterQueryPermit:
-                return _reads.Sharded!.CheckQueueTime(_loop.Now, !Waits.IsDraining) is { } error ? _current.Fail(error) : BeginRound();
-            case Continuation.AfterShards:
-                return _reads.Sharded!.Parts.IsComplete ? ProcessorStep.Continue : WaitForShards(_reads.Sharded);
-            case Continuation.AfterMemoryWait:
-                return Waits.AwaitMemory();
-            default:
-                Recorder.RestartClock(); // The wait for a permit is not part of the command's latency.
-                return ProcessorStep.Continue;
-        }
+        return next();
     }
 
     private ProcessorStep ProcessRequest()
@@ -298,11 +258,8 @@ internal sealed class CommandProcessor : IDisposable
             return Reject(error);
         if (shard is ({ IsMoving: true } or { IsSuspended: true }) && HoldBack(shard, command, arguments) is { } step)
             return step;
-        if (_search.Graphs.HoldsWrites && !Waits.IsDraining
-            && _current.Vectors.Check(_search.Graphs, command, arguments, Client.Database, _context.Now) is { } until)
-        {
-            return _writes.IsEmpty ? Waits.WaitFor(WaitReason.Index, until) : Waits.Submit();
-        }
+        if (_queries.ThrottlesWrites && _queries.DelayWrite(command, arguments, Waits) is { } delay)
+            return delay;
 
         return command is LocalCommand { Compose: { } compose } && compose(_context, arguments) is { } composed
             ? Dispatch(composed.Operation, composed.Arguments)
@@ -317,10 +274,11 @@ internal sealed class CommandProcessor : IDisposable
         if (!_writes.IsEmpty)
             return Waits.Submit();
         var touchesNoData = Client.IsInTransaction || Client.Blocking.IsBlocked || command.Is(CommandFlags.PubSub);
-        switch (_current.Slots.Decide(shard, slot, touchesNoData))
+        switch (_slots.Decide(shard, slot, touchesNoData))
         {
             case SlotVerdict.Synchronize:
-                return Waits.Synchronize(Continuation.AfterSlotSync);
+                return Waits.Synchronize(
+                    () => Call.Status == ReplyStatus.Committed ? ProcessorStep.Continue : _current.FailRead(Call.Status));
             case SlotVerdict.Wait:
                 return WaitForSlot() ?? Reject(shard.IsSuspended ? StatusErrors.Suspended : StatusErrors.For(ReplyStatus.SlotPaused));
             case SlotVerdict.Redirect:
@@ -376,12 +334,8 @@ internal sealed class CommandProcessor : IDisposable
             return Forward((Operation)command, arguments);
         if (Client.ActiveTracker is { } tracker && command is Operation read)
             tracker.Track(read, arguments);
-        if (route.Kind == RouteKind.LocalAfterWait && _context.Condition.Check(_context, (LocalCommand)command, arguments) is { } until
-            && !Waits.IsDraining)
-        {
-            return Waits.WaitFor(WaitReason.Command, until);
-        }
-
+        if (route.Kind == RouteKind.LocalAfterWait && AwaitCondition((LocalCommand)command, arguments) is { } wait)
+            return wait;
         if (AwaitMemory(route.Kind == RouteKind.Watch ? _reads.ReserveForWatch() : ReserveForCopies(route, command)) is { } step)
             return step;
         if (route.Tier == ExecutionTier.Inline)
@@ -392,10 +346,14 @@ internal sealed class CommandProcessor : IDisposable
             return Follow(ReadOutcome.NeedsReplica, isTimed: false);
         _route = route;
         if (!_reads.TryAdmit())
-            return Waits.Suspend(Continuation.AfterPermit);
+            return Waits.Suspend(AfterPermit);
         var isRead = route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait or RouteKind.Watch);
-        return (isRead ? AwaitMemory(_reads.ReserveForThreadPool()) : null) ?? Waits.RunOnThreadPool(Continuation.RunCommand);
+        return (isRead ? AwaitMemory(_reads.ReserveForThreadPool()) : null) ?? Waits.RunOnThreadPool(_runOnThreadPool ??= RunOnThreadPool);
     }
+
+    /// <summary>Returns the step of a command such as WAIT whose condition does not hold yet; null if it replies now.</summary>
+    private ProcessorStep? AwaitCondition(LocalCommand command, RequestArguments arguments) =>
+        command.IsDone!(_context, arguments, _context.KeepWaitIndex()) ? null : Waits.Delay(command.WaitOf(arguments));
 
     /// <summary>A local command may copy its request into a reply. A message is copied for other servers and for subscribers.</summary>
     private ReserveOutcome ReserveForCopies(Route route, CommandSpec command)
@@ -424,6 +382,22 @@ internal sealed class CommandProcessor : IDisposable
         return ReadOutcome.Done;
     }
 
+    private void RunOnThreadPool()
+    {
+        if (Run(_route, Requests.Command!, Requests.Arguments) == ReadOutcome.Done)
+            _current.CompleteRead(isTimed: true);
+        else
+            Waits.Next = AfterUnfinishedRead;
+    }
+
+    private ProcessorStep AfterUnfinishedRead()
+    {
+        // The read may wait long for its permit, or for memory that other such reads hold.
+        if (_reads is { Outcome: ReadOutcome.Escalate or ReadOutcome.Restart, HasFailedAttempt: true })
+            Meter.EndReservation();
+        return Follow(_reads.Outcome, isTimed: true);
+    }
+
     private ProcessorStep Block(Operation operation, RequestArguments arguments)
     {
         var blocking = Client.Blocking;
@@ -440,13 +414,13 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(ReadOutcome.NeedsReplica, isTimed: false);
             if (!Client.Memory.TryKeep(BlockingState.BytesOf(arguments.Count, Requests.Bytes)))
                 return _current.Fail(_clientMemory.Error);
-            blocking.Block(operation, Requests.Arguments, Client.Database, _loop.Now);
+            blocking.Block(operation, Requests.Arguments, Client.Database);
         }
 
-        switch (blocking.Next(Requests.Arguments, _loop.Now, mayWait: !Waits.IsDraining))
+        switch (blocking.Next(Requests.Arguments, _context.Timer, _loop.Now, mayWait: !Waits.IsDraining))
         {
             case BlockingAction.Wait:
-                _current.Slots.EndCommand();
+                _slots.EndCommand();
                 return Waits.WaitFor(WaitReason.Command, blocking.RecheckAt);
             case BlockingAction.Attempt:
                 return Reroute(RoutingFlags.Attempt);
@@ -471,7 +445,7 @@ internal sealed class CommandProcessor : IDisposable
         if (!Client.Authentication.IsCurrent)
             return ProcessorStep.Send; // The next time slice looks the user up again.
         _forwarded.Start(operation, arguments);
-        return Waits.Suspend(Continuation.AfterForwarding);
+        return Waits.Suspend(() => _forwarded.TryWriteReply() ? _current.Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded));
     }
 
     private ProcessorStep Reroute(RoutingFlags progress)
@@ -486,13 +460,9 @@ internal sealed class CommandProcessor : IDisposable
         ReadOutcome.Done => _current.CompleteRead(isTimed),
         ReadOutcome.Escalate => Reroute(RoutingFlags.Escalated),
         ReadOutcome.NeedsReplica when _reads.IsKeyRead || _reads.TryAdmit() =>
-            Waits.ReadOnReplica(Continuation.AfterReplicaRead, _reads.Scope, _reads.OnReplica),
-        ReadOutcome.NeedsReplica => Waits.Suspend(Continuation.AfterPermit),
-        ReadOutcome.SlotPaused => WaitForSlot() ?? _current.Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
-        ReadOutcome.IndexBehind => WaitForIndex(),
-        ReadOutcome.DiskBehind => WaitForDisk(),
-        ReadOutcome.NeedsShards => AskShards(),
-        ReadOutcome.NeedsMemory => Waits.AwaitMemory(),
+            Waits.ReadOnReplica(_afterReplicaRead ??= AfterReplicaRead, _reads.Scope, _reads.OnReplica),
+        ReadOutcome.NeedsReplica => Waits.Suspend(AfterPermit),
+        ReadOutcome.MustWait => DelayRead(_reads.WaitReason),
         _ => ProcessorStep.Continue,
     };
 
@@ -503,7 +473,7 @@ internal sealed class CommandProcessor : IDisposable
             case WriteOutcome.BatchFull:
                 return Waits.Submit();
             case WriteOutcome.NeedsBuffer:
-                return Waits.RunOnThreadPool(Continuation.ReserveBuffer);
+                return Waits.RunOnThreadPool(_writes.ReserveBuffer);
             case WriteOutcome.NeedsMemory:
                 return Waits.AwaitMemory();
             default:
@@ -512,37 +482,50 @@ internal sealed class CommandProcessor : IDisposable
         }
     }
 
+    private ProcessorStep DelayRead(WaitReason reason) => reason switch
+    {
+        WaitReason.Slot => WaitForSlot() ?? _current.Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
+        WaitReason.Index => DelayOrFail(_queries.DescribeIndexWait()),
+        WaitReason.Disk =>
+            DelayOrFail(new(reason, CommandWait.TimeoutOf(_context.Settings.RequestTimeout)) { Error = StatusErrors.DiskBehind }),
+        WaitReason.Shards => _queries.AskShards(Requests, Waits, _current),
+        WaitReason.Memory => Waits.AwaitMemory(),
+        _ => throw new UnreachableException($"A read does not wait for {reason}."),
+    };
+
+    private ProcessorStep DelayOrFail(in CommandWait wait) => Waits.Delay(wait) ?? _current.Fail(wait.Error!);
+
     /// <summary>Returns null if the client must not wait any longer.</summary>
     private ProcessorStep? WaitForSlot() =>
-        !Waits.IsDraining && _current.Slots.NextCheck(_context.View.State.Shard, _loop.Now, _context.Settings.RequestTimeout) is { } until
+        !Waits.IsDraining && _slots.NextCheck(_context.View.State.Shard, _loop.Now, _context.Settings.RequestTimeout) is { } until
             ? Waits.WaitFor(WaitReason.Slot, until)
             : null;
 
-    private ProcessorStep WaitForIndex() =>
-        !Waits.IsDraining && _current.Index.NextCheck(_context.View.State, _reads.AwaitedIndex, _loop.Now) is { } until
-            ? Waits.WaitFor(WaitReason.Index, until)
-            : _current.Fail(IndexWait.ErrorFor(_context.View.State, _reads.AwaitedIndex));
-
-    private ProcessorStep WaitForDisk() =>
-        !Waits.IsDraining && _current.Disk.NextCheck(_loop.Now, _context.Settings.RequestTimeout) is { } until
-            ? Waits.WaitFor(WaitReason.Disk, until)
-            : _current.Fail(DiskWait.Error);
-
-    /// <summary>This server's own part of the query may need the permit that the client holds.</summary>
-    private ProcessorStep AskShards()
+    private ProcessorStep AfterPermit()
     {
-        Waits.ReleaseShared();
-        return _reads.Sharded!.TryAdmit(_loop.Now) ? BeginRound() : Waits.Suspend(Continuation.AfterQueryPermit);
+        Recorder.RestartClock(); // The wait for a permit is not part of the command's latency.
+        return ProcessorStep.Continue;
     }
 
-    private ProcessorStep BeginRound()
+    private ProcessorStep AfterReplicaRead() =>
+        Call.Status == ReplyStatus.Committed ? Follow(_reads.Outcome, isTimed: true) : _current.FailRead(Call.Status);
+
+    private ProcessorStep AfterSubmission()
     {
-        _reads.Sharded!.Ask(Requests.Arguments);
-        return Waits.Suspend(Continuation.AfterShards);
+        if (Call.Status == ReplyStatus.SlotPaused)
+        {
+            _writes.Batch.DeferAll();
+            return ProcessorStep.Continue;
+        }
+
+        _writes.ReleaseBuffer();
+        if (_writes.HasSlowReplies)
+            return Waits.RunOnThreadPool(WriteReplies);
+        WriteReplies();
+        return Resume();
     }
 
-    private ProcessorStep WaitForShards(ShardedQuery query) =>
-        !Waits.IsDraining && query.NextRound(_loop.Now) is { } until ? Waits.WaitFor(WaitReason.Index, until) : _current.Fail(query.Error);
+    private ProcessorStep AfterTrackedWrites() => Gates.AppendInvalidations(Call.InvalidationMark, retry: _afterTrackedWrites!);
 
     private ProcessorStep RefuseDeferred()
     {
@@ -553,7 +536,7 @@ internal sealed class CommandProcessor : IDisposable
 
     private void WriteReplies()
     {
-        _current.Slots.EndCommand();
+        _slots.EndCommand();
         if (!Client.Blocking.IsBlocked)
             _writes.WriteReplies();
         else if (_writes.TryWriteAttemptReply())
@@ -562,6 +545,6 @@ internal sealed class CommandProcessor : IDisposable
             _current.Progress = RoutingFlags.None;
         Gates.OnWritten();
         if (Client.Tracker is not null && Call.Status == ReplyStatus.Committed && !Client.Blocking.IsBlocked)
-            Waits.Next = Continuation.AfterTrackedWrites;
+            Waits.Next = _afterTrackedWrites ??= AfterTrackedWrites;
     }
 }

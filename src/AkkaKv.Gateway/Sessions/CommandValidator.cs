@@ -2,12 +2,12 @@ using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.RedisTypes.Keys;
-using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -25,7 +25,7 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
     public string? Validate(CommandSpec command, RequestArguments arguments, ShardState? shard, bool isInline, bool logsDenial)
     {
         var client = context.Client;
-        if (command == CommandTable.Unknown || (command is FtPart && !client.IsInProcess))
+        if (command == CommandTable.Unknown || (SearchCommands.IsShardRequest(command) && !client.IsInProcess))
             return RejectUnknown(client, arguments);
         if (!command.Accepts(arguments.Count))
             return Errors.WrongNumberOfArguments(command.Name);
@@ -56,7 +56,7 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
 
         // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. A backup
         // would pass for that of the shard which the store has replaced, and an empty index for that of the deployment.
-        var needsSlots = slot is not null || command == CommandTable.BeginBackup || command is ShardedRead or DefinitionCommand
+        var needsSlots = slot is not null || command == CommandTable.BeginBackup || SearchCommands.SpansShards(command)
             || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Settings.AwaitsDeployment
             ? StatusErrors.ForNoSlots(context.View)

@@ -18,21 +18,12 @@ namespace AkkaKv.Gateway.Sessions;
 /// </summary>
 internal sealed class CurrentCommand(
     CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder, ClientMeter meter,
-    RuntimeSettings runtime, SlowLog slowLog, Monitors monitors)
+    SlotGate slots, QueryExecutor queries, RuntimeSettings runtime, SlowLog slowLog, Monitors monitors)
 {
     private readonly ClientState _client = context.Client;
 
     /// <summary>What the attempts so far have shown, such as <see cref="RoutingFlags.Escalated"/>.</summary>
     public RoutingFlags Progress { get; set; }
-
-    /// <summary>The command's wait for a moving slot.</summary>
-    public SlotGate Slots { get; } = new();
-
-    public IndexWait Index { get; } = new();
-
-    public DiskWait Disk { get; } = new();
-
-    public VectorThrottle Vectors { get; } = new();
 
     public Route ChooseRoute(CommandSpec command, RequestArguments arguments) =>
         CommandRouter.Choose(command, arguments, GetRoutingFlags(command, arguments));
@@ -44,11 +35,18 @@ internal sealed class CurrentCommand(
         return Complete(isTimed: true);
     }
 
+    /// <summary>Fails a command because the replica has not served a read that it needs.</summary>
+    public ProcessorStep FailRead(ReplyStatus status)
+    {
+        if (_client.IsInTransaction)
+            _client.Transaction!.Abort(); // The command is missing from the transaction.
+        return Fail(StatusErrors.For(status, context.View));
+    }
+
     /// <summary>Completes a read or local command, unless it is an attempt that found nothing, or a PUBLISH that found no room.</summary>
     public ProcessorStep CompleteRead(bool isTimed)
     {
-        if (reads.Cursor is { } cursor)
-            CursorCommands.Open(context, cursor);
+        queries.CompleteReply();
         var startsOver = _client.Blocking.MayRetry
             ? BlockingState.IsEmptyReply(context.Reply)
             : PubSubCommands.IsPublish(requests.Command!) && context.Publisher.MustRetry(context.Reply, context.Now);
@@ -87,11 +85,8 @@ internal sealed class CurrentCommand(
         if (monitors.IsActive && !isRejected && !_client.IsSentinel && !requests.IsBufferTaken)
             monitors.Publish(_client, command, requests.Arguments);
         _client.EndCommand(command);
-        context.Condition.End();
-        Slots.EndCommand();
-        Index.End();
-        Disk.End();
-        Vectors.EndCommand();
+        context.EndCommand();
+        slots.EndCommand();
         reads.EndCommand();
         writes.ReleaseBuffer();
         Progress = RoutingFlags.None;

@@ -33,33 +33,3 @@ internal enum ProcessorStep
     /// <summary>Send the replies and close the connection.</summary>
     Close,
 }
-
-/// <summary>Why a command waits.</summary>
-internal enum WaitReason : byte
-{
-    None,
-
-    /// <summary>The command blocks on keys, or on a condition such as that of WAIT.</summary>
-    Command,
-
-    /// <summary>CLIENT PAUSE delays the command.</summary>
-    Pause,
-
-    /// <summary>Invalidation messages must precede the reply.</summary>
-    Invalidations,
-
-    /// <summary>Earlier pub/sub messages must arrive first.</summary>
-    Messages,
-
-    /// <summary>The command's slot is changing its owner.</summary>
-    Slot,
-
-    /// <summary>The command's search index or vector graph is being built or updated, or a shard cannot answer yet.</summary>
-    Index,
-
-    /// <summary>The change that the command reads is being written to the local disk.</summary>
-    Disk,
-
-    /// <summary>The command waits for a reservation of the memory for clients.</summary>
-    Memory,
-}

@@ -5,40 +5,25 @@ using AkkaKv.Gateway.Statistics;
 
 namespace AkkaKv.Gateway.Sessions;
 
-/// <summary>What a <see cref="CommandProcessor"/> does first when it next runs.</summary>
-internal enum Continuation : byte
-{
-    None,
-
-    // On the loop's thread:
-    Submit,
-    AfterSubmission,
-    AfterTrackedWrites,
-    AfterReplicaRead,
-    AfterUsersRead,
-    AfterSlotSync,
-    AfterPermit,
-    AfterSlowRead,
-    AfterForwarding,
-    AfterQueryPermit,
-    AfterShards,
-    AfterMemoryWait,
-
-    // On the thread pool:
-    RunCommand,
-    ReserveBuffer,
-    WriteReplies,
-}
+/// <summary>
+/// What a <see cref="CommandProcessor"/> does first after a wait, on the loop's thread. Without one, the current command starts over. The
+/// continuations of ordinary reads and writes are cached, so that those waits allocate nothing.
+/// </summary>
+internal delegate ProcessorStep Continuation();
 
 /// <summary>
 /// Begins the waits of one <see cref="CommandProcessor"/>, and remembers how it continues. The methods return the step that the processor
 /// passes to its connection. Used by the thread that owns the processor.
 /// </summary>
+/// <param name="afterSubmission">Handles the replica's reply to a write batch.</param>
 internal sealed class ProcessorWaits(
     CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, ReplicaCall call, CommandRecorder recorder,
-    ClientMeter meter, ClientMemory clientMemory)
+    ClientMeter meter, ClientMemory clientMemory, Continuation afterSubmission)
 {
-    public Continuation Next { get; set; }
+    private Continuation? _afterMemoryWait;
+    private Action? _slowWork;
+
+    public Continuation? Next { get; set; }
 
     /// <summary>After <see cref="ProcessorStep.Wait"/>: why the command waits, and the latest time to advance again.</summary>
     public (WaitReason Reason, long Until) Current { get; private set; }
@@ -46,11 +31,20 @@ internal sealed class ProcessorWaits(
     /// <summary>True once the server is stopping. No command waits any longer.</summary>
     public bool IsDraining { get; set; }
 
-    public Continuation TakeNext()
+    public Continuation? TakeNext()
     {
         var next = Next;
-        Next = Continuation.None;
+        Next = null;
         return next;
+    }
+
+    /// <summary>Returns the work that was passed to <see cref="RunOnThreadPool"/>.</summary>
+    public Action TakeSlowWork()
+    {
+        var work = _slowWork;
+        Invariant.Holds(work is not null);
+        _slowWork = null;
+        return work;
     }
 
     /// <summary>Releases what other clients may need, before a wait of unknown length. The current command then starts over.</summary>
@@ -58,8 +52,8 @@ internal sealed class ProcessorWaits(
     {
         reads.ReleasePermit();
         writes.ReleaseBuffer();
-        if (Next == Continuation.AfterMemoryWait)
-            Next = Continuation.None;
+        if (ReferenceEquals(Next, _afterMemoryWait))
+            Next = null;
         meter.EndReservation();
     }
 
@@ -74,7 +68,7 @@ internal sealed class ProcessorWaits(
         context.ReleaseReplies();
         if (requests.Input.IsEmpty)
             requests.Input.Release();
-        return Suspend(Continuation.AfterSubmission);
+        return Suspend(afterSubmission);
     }
 
     /// <summary>Waits until the replica is up to date for a scope. Pending writes go first, and the command starts over.</summary>
@@ -102,15 +96,25 @@ internal sealed class ProcessorWaits(
         return ProcessorStep.Suspend;
     }
 
-    public ProcessorStep RunOnThreadPool(Continuation work)
+    public ProcessorStep RunOnThreadPool(Action work)
     {
-        Next = work;
+        _slowWork = work;
         ChargeBeforeWait();
         return ProcessorStep.RunOnThreadPool;
     }
 
+    /// <summary>Returns the step that waits until the next check; null if the timeout has expired or the server is stopping.</summary>
+    public ProcessorStep? Delay(in CommandWait wait) =>
+        !IsDraining && context.Timer.NextCheck(wait, context.Now) is { } until ? WaitFor(wait.Reason, until) : null;
+
+    /// <summary>
+    /// Waits until a time or until woken, and then starts the command over. Earlier writes are submitted first, unless the replica has
+    /// deferred them, in which case the wait is theirs.
+    /// </summary>
     public ProcessorStep WaitFor(WaitReason reason, long until)
     {
+        if (!writes.IsEmpty && !writes.Batch.HasDeferred)
+            return Submit();
         Current = (reason, until);
         ReleaseShared();
         return ProcessorStep.Wait;
@@ -131,12 +135,13 @@ internal sealed class ProcessorWaits(
         ChargeBeforeWait();
         if (context.Reservation.Await(context.Now, mayWait: !IsDraining && context.Client.User is not null) is not { } until)
             return ProcessorStep.Continue;
-        (Next, Current) = (Continuation.AfterMemoryWait, (WaitReason.Memory, until));
+        Next = _afterMemoryWait ??= AwaitMemory;
+        Current = (WaitReason.Memory, until);
         return ProcessorStep.Wait;
     }
 
     /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>
-    public ProcessorStep Hold(Continuation next, WaitReason reason, long until)
+    public ProcessorStep Hold(WaitReason reason, long until, Continuation next)
     {
         (Next, Current) = (next, (reason, until));
         return ProcessorStep.Hold;

@@ -4,7 +4,6 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.Replication;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -30,20 +29,8 @@ internal enum ReadOutcome : byte
     /// <summary>The read has recorded its progress in its arguments, or has learned how much memory it needs, and must run again.</summary>
     Restart,
 
-    /// <summary>The slot is changing its owner, so the read must wait and start over.</summary>
-    SlotPaused,
-
-    /// <summary>This server's search index is being built or updated, so the read must wait and start over.</summary>
-    IndexBehind,
-
-    /// <summary>The next change is not yet in this server's log file, so the read must wait and start over.</summary>
-    DiskBehind,
-
-    /// <summary>The read needs the indexes of all shards. It starts over once <see cref="ReadExecutor.Sharded"/> has asked them.</summary>
-    NeedsShards,
-
-    /// <summary>The reply has found no memory, so the read must wait for a reservation and start over.</summary>
-    NeedsMemory,
+    /// <summary>The read must wait for its <see cref="ReadExecutor.WaitReason"/>, and start over.</summary>
+    MustWait,
 }
 
 /// <summary>
@@ -52,7 +39,7 @@ internal enum ReadOutcome : byte
 /// </summary>
 internal sealed class ReadExecutor(
     CommandContext context, RequestCursor requests, RuntimeSettings runtime, ClientMemory clientMemory, KeyspaceNotifier notifier,
-    RecentLog recentLog, ConcurrencyLimiter expensiveReads, ConcurrencyLimiter largeReads, SearchService search) : IDisposable
+    RecentLog recentLog, ConcurrencyLimiter expensiveReads, ConcurrencyLimiter largeReads, QueryExecutor queries) : IDisposable
 {
     private readonly ReadMemory _memory = new(context, requests, clientMemory);
     private readonly Permit _permit = new(expensiveReads, context.Client.Connection);
@@ -69,17 +56,14 @@ internal sealed class ReadExecutor(
     /// <summary>The items of a read that continues on the thread pool.</summary>
     private IPinnedRead? _pinned;
 
-    /// <summary>The index for which a transaction waits.</summary>
-    private byte[]? _awaitedIndex;
-
-    /// <summary>Null unless the current command is an aggregation.</summary>
-    private CursorHandover? _handover;
-
     /// <summary>Repeats the read that returned <see cref="ReadOutcome.NeedsReplica"/>. Runs on the replica's thread.</summary>
     public Action<KeyValueState> OnReplica => field ??= ReadOnReplica;
 
     /// <summary>The result of the most recent attempt.</summary>
     public ReadOutcome Outcome { get; private set; }
+
+    /// <summary>Why the read waits, after <see cref="ReadOutcome.MustWait"/>.</summary>
+    public WaitReason WaitReason { get; private set; }
 
     /// <summary>The numbers of keys that the current command looked up and found.</summary>
     public (int LookedUp, int Found) Keys { get; private set; }
@@ -93,15 +77,6 @@ internal sealed class ReadExecutor(
     /// <summary>True if the most recent attempt has exceeded its limits, so that its allowance is of no further use.</summary>
     public bool HasFailedAttempt { get; private set; }
 
-    /// <summary>The cursor that a finished read has left instead of a reply; otherwise null.</summary>
-    public AggregateCursor? Cursor => _handover is not null && context.ReplyBytes == 0 ? _handover.Cursor : null;
-
-    /// <summary>Null unless the current command has had the outcome <see cref="ReadOutcome.NeedsShards"/>.</summary>
-    public ShardedQuery? Sharded { get; private set; }
-
-    /// <summary>The name of the index, after the outcome <see cref="ReadOutcome.IndexBehind"/>.</summary>
-    public ReadOnlySpan<byte> AwaitedIndex => _kind == RouteKind.Exec ? _awaitedIndex : requests.Arguments[1];
-
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
     /// <summary>What the replica must be up to date with for <see cref="OnReplica"/>.</summary>
@@ -113,7 +88,7 @@ internal sealed class ReadExecutor(
     private ReadOnlySpan<byte> FirstKey => requests.Arguments[Operation.Keys.FirstIn(requests.Arguments)];
 
     private ReadEnvironment Environment => _kind == RouteKind.Exec || Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
-        : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = Operation is FtAggregate ? _handover ??= new() : null }
+        : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = queries.HandoverFor(Operation) }
         : BasicEnvironment;
 
     private User? Caller => context.Client.User is { IsUnrestricted: false } user ? user : null;
@@ -123,7 +98,7 @@ internal sealed class ReadExecutor(
         new(context.Settings.OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), context.View.State.UsageClock, context.Client.NoTouch)
         {
             Reads = context.View.State.Reads,
-            Cache = search.Graphs,
+            Cache = queries.Cache,
             Database = context.Client.Database,
         };
 
@@ -194,7 +169,7 @@ internal sealed class ReadExecutor(
         if (IsResolved)
             return true;
         _kind = RouteKind.Blocking;
-        return IsResolved = TryReadStore() && Outcome != ReadOutcome.SlotPaused;
+        return IsResolved = TryReadStore() && Outcome != ReadOutcome.MustWait;
     }
 
     /// <summary>
@@ -217,7 +192,7 @@ internal sealed class ReadExecutor(
     {
         _permit.Release();
         _largePermit.Release();
-        Sharded?.ReleasePermit();
+        queries.ReleasePermit();
     }
 
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
@@ -238,8 +213,10 @@ internal sealed class ReadExecutor(
     /// <summary>Releases everything that belongs to the current command.</summary>
     public void EndCommand()
     {
-        Sharded?.Dispose();
-        (Keys, IsResolved, IsLarge, _handover, _awaitedIndex, Sharded) = (default, false, false, null, null, null);
+        Keys = default;
+        IsResolved = false;
+        IsLarge = false;
+        queries.EndCommand();
         _memory.EndCommand();
         Unpin();
         ReleasePermit();
@@ -252,7 +229,7 @@ internal sealed class ReadExecutor(
         _isInline = false;
         ReadStore(state);
         HoldReply(isOnReplica: true);
-        IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.SlotPaused;
+        IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.MustWait;
     }
 
     /// <summary>Returns false, and drops the reply, if there is no memory for it now. A read can simply be repeated.</summary>
@@ -265,7 +242,8 @@ internal sealed class ReadExecutor(
             context.AbandonReply();
         if (outcome == ReserveOutcome.Refused)
             context.Replies.Error(clientMemory.Error);
-        Outcome = outcome == ReserveOutcome.MustWait ? ReadOutcome.NeedsMemory : ReadOutcome.Done;
+        if (outcome == ReserveOutcome.MustWait)
+            WaitFor(WaitReason.Memory);
         return outcome == ReserveOutcome.Granted;
     }
 
@@ -289,18 +267,15 @@ internal sealed class ReadExecutor(
 
         if (_kind == RouteKind.ChangeLogRead)
             return ReadChangeLog();
-        if (Sharded is { Parts: { IsComplete: true } parts })
+        if (queries.FindCollectedParts() is { } parts)
         {
-            Escalate(parts.ToReadSet());
+            Escalate(parts);
             return Outcome;
         }
 
         // Each shard reads linearizably, so this server need not.
-        if (!IsKeyRead && operation is ShardedRead && context.View.State is { Shard: { } shard } state
-            && NeedsShards(shard, state.Indexes.Catalog.Find(requests.Arguments[1])))
-        {
-            return ReadOutcome.NeedsShards;
-        }
+        if (!IsKeyRead && queries.NeedsShards(operation, requests.Arguments, Caller))
+            return WaitFor(WaitReason.Shards);
 
         // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
         return OutcomeIf(IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore());
@@ -357,7 +332,7 @@ internal sealed class ReadExecutor(
         var hasInlineBudget = _isInline || transaction.CanBePinned;
         if (transaction.Read(state, context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
         {
-            Outcome = ReadOutcome.SlotPaused;
+            WaitFor(WaitReason.Slot);
             return;
         }
 
@@ -376,9 +351,9 @@ internal sealed class ReadExecutor(
     private void EscalateOrWait(PinnedTransaction pinned)
     {
         Escalate(pinned);
-        if (pinned.AwaitedIndex is null)
+        if (!queries.MustWaitForIndex(pinned))
             return;
-        (Outcome, _awaitedIndex) = (ReadOutcome.IndexBehind, pinned.AwaitedIndex);
+        WaitFor(WaitReason.Index);
         Unpin();
     }
 
@@ -386,9 +361,12 @@ internal sealed class ReadExecutor(
     private bool IsServed(KeyValueState state)
     {
         var access = state.Shard?.Admit(Operation, requests.Arguments, context.Replies) ?? SlotAccess.Served;
-        if (access != SlotAccess.Served)
-            (Outcome, Keys) = (access == SlotAccess.Paused ? ReadOutcome.SlotPaused : ReadOutcome.Done, default);
-        return access == SlotAccess.Served;
+        if (access == SlotAccess.Served)
+            return true;
+        Keys = default;
+        if (access == SlotAccess.Paused)
+            WaitFor(WaitReason.Slot);
+        return false;
     }
 
     /// <summary>Runs a single-key read, or its fast part. May run several times; the last result counts.</summary>
@@ -419,22 +397,12 @@ internal sealed class ReadExecutor(
         var arguments = requests.Arguments;
         var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database);
         Keys = readSet.CountKeys();
-        if (readSet.Index is { } opened && operation is ShardedRead && NeedsShards(opened.Shard, opened.Listed))
-            Outcome = ReadOutcome.NeedsShards;
-        else if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index))
-            Outcome = ReadOutcome.IndexBehind;
+        if (queries.FindWaitReason(operation, arguments, readSet, Caller) is { } reason)
+            WaitFor(reason);
         else if (!readSet.IsInline || !TryReadInline(readSet))
             Escalate(operation is ScriptOperation ? null : readSet);
         if (_pinned is null)
             readSet.Dispose();
-    }
-
-    private bool NeedsShards(ShardState? shard, ListedIndex? index)
-    {
-        if (!ShardedRead.NeedsShards(shard, index, Caller))
-            return false;
-        (Sharded ??= new ShardedQuery(context, search.Parts)).Target = (shard!, index!);
-        return true;
     }
 
     private bool TryReadInline(ReadSet readSet)
@@ -443,6 +411,13 @@ internal sealed class ReadExecutor(
         var isDone = Operation.TryReadInline(requests.Arguments, readSet, context.Replies, environment, out var work);
         context.CountWork(work);
         return isDone;
+    }
+
+    private ReadOutcome WaitFor(WaitReason reason)
+    {
+        WaitReason = reason;
+        Outcome = ReadOutcome.MustWait;
+        return Outcome;
     }
 
     private void Escalate(IPinnedRead? pinned)
@@ -459,7 +434,7 @@ internal sealed class ReadExecutor(
         if (!context.Client.Blocking.IsBlocked)
             requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
         if (state.Shard?.FindUnserved(Operation, requests.Arguments) is not null)
-            Outcome = ReadOutcome.SlotPaused; // The stream may be about to arrive, so its absence here means nothing.
+            WaitFor(WaitReason.Slot); // The stream may be about to arrive, so its absence here means nothing.
         else
             requests.Rewritten = blocking.ResolveRelativeIds(requests.Arguments, state, context.Client.Database);
     }
@@ -478,9 +453,9 @@ internal sealed class ReadExecutor(
         requests.Rewritten = rest ?? requests.Rewritten;
         var blocking = context.Client.Blocking;
         if (log.IsAwaitingDisk && !blocking.MayRetry)
-            return ReadOutcome.DiskBehind;
+            return WaitFor(WaitReason.Disk);
         if (log.IsAwaitingDisk)
-            blocking.PollDisk(context.Now);
+            context.Timer.Restart(WaitReason.DiskWhileBlocked, context.Now);
         return log.IsAtEnd ? ReadOutcome.Done : ReadOutcome.Restart;
     }
 

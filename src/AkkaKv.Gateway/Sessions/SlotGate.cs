@@ -21,7 +21,7 @@ internal enum SlotVerdict : byte
 /// Holds back one client's commands for a moving slot (rule S1), before they take any route. Blocking commands, WATCH and shard channels
 /// have no other check, and a write would enter the log in vain. Used on the loop's thread.
 /// </summary>
-internal sealed class SlotGate
+internal sealed class SlotGate(WaitTimer timer)
 {
     /// <summary>The longest interval between checks, in milliseconds. A short pause is checked more often.</summary>
     private const int PollMillisecondsMax = 20;
@@ -29,7 +29,6 @@ internal sealed class SlotGate
     /// <summary>A healthy hand-over takes less than this many milliseconds.</summary>
     private const int StalledAfterMilliseconds = 1000;
 
-    private long? _since;
     private bool _isSynchronized;
 
     /// <summary>The pause in which a wait has timed out. Later commands do not wait for it, or the timeouts would add up.</summary>
@@ -56,15 +55,27 @@ internal sealed class SlotGate
     /// <summary>Returns when to check the slot again, or null if the client has waited for the whole timeout.</summary>
     public long? NextCheck(ShardState? shard, long now, TimeSpan timeout)
     {
-        var since = _since ??= now;
-        (_isSynchronized, IsStalled) = (false, now - since >= StalledAfterMilliseconds);
-        var pause = (shard?.Outgoing is { Phase: MovePhase.Frozen } frozen ? frozen.Number : (long?)null,
-            shard?.Incoming is { IsSealed: true } copy ? copy.Number : (long?)null);
-        if (now >= Deadline.After(since, timeout))
+        _isSynchronized = false;
+        IsStalled = timer.Elapsed(WaitReason.Slot, now) >= StalledAfterMilliseconds;
+        var pause = PauseOf(shard);
+        var until = timer.NextCheck(new(WaitReason.Slot, CommandWait.TimeoutOf(timeout), IntervalMax: PollMillisecondsMax), now);
+        if (until is null)
             _timedOutIn = pause;
-        return _timedOutIn == pause ? null : Deadline.OfNextPoll(since, now, PollMillisecondsMax);
+        return _timedOutIn == pause ? null : until;
     }
 
     /// <summary>Notes that a command has its reply, has joined the write batch, or blocks.</summary>
-    public void EndCommand() => (_since, _isSynchronized) = (null, false);
+    public void EndCommand()
+    {
+        _isSynchronized = false;
+        timer.Stop(WaitReason.Slot);
+    }
+
+    /// <summary>Identifies a pause by the numbers of the moves that cause it.</summary>
+    private static (long? Outgoing, long? Incoming) PauseOf(ShardState? shard)
+    {
+        long? outgoing = shard?.Outgoing is { Phase: MovePhase.Frozen } frozen ? frozen.Number : null;
+        long? incoming = shard?.Incoming is { IsSealed: true } copy ? copy.Number : null;
+        return (outgoing, incoming);
+    }
 }

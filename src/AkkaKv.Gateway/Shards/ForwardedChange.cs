@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -18,7 +19,7 @@ internal sealed class ForwardedChange(CommandContext context, RequestLimits limi
     /// <summary>Returns the error for a request that must not be sent to shard 0; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
         limits.Validate(operation, arguments)
-        ?? (operation is FtCreate && context.Client.Database != 0 ? FtCreate.DatabaseError : null)
+        ?? SearchCommands.CheckDatabase(operation, context.Client.Database)
         ?? (operation is ScriptLoad ? null : DefinitionCoordinator.FindRefusal(context.View.State.Shard));
 
     /// <summary>Sends the request. The connection gets <see cref="ClientSignals.Resume"/> when the wait is over.</summary>

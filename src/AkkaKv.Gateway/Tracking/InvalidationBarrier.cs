@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 
@@ -7,7 +8,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// Orders one client's replies after earlier invalidations. As in Redis, a tracking client receives the invalidation for a write before the
 /// reply to any request sent after that write was acknowledged. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class InvalidationBarrier(TrackedKeys trackedKeys, IClientConnection connection)
+internal sealed class InvalidationBarrier(TrackedKeys trackedKeys, IClientConnection connection, WaitTimer timer)
 {
     /// <summary>The maximum time that a command waits at the barrier. Other clients may keep the publisher busy.</summary>
     public const int WaitMillisecondsMax = 100;
@@ -17,19 +18,21 @@ internal sealed class InvalidationBarrier(TrackedKeys trackedKeys, IClientConnec
 
     public bool IsRaised => _mark is not null;
 
-    /// <summary>When the client stops waiting; <see cref="Deadline.Never"/> while it does not wait.</summary>
-    public long WaitsUntil { get; private set; } = Deadline.Never;
-
     /// <summary>Raises the barrier after input or write results arrive: the next request may depend on any change so far.</summary>
     public void Raise() => _mark = trackedKeys.Mark;
 
-    /// <summary>Lowers the barrier if the invalidations are in the client's queue. On false, the client is woken when to retry.</summary>
-    public bool TryLower(long now)
+    /// <summary>
+    /// Lowers the barrier and returns null if the invalidations are in the client's queue, or the wait has timed out. Otherwise returns the
+    /// latest time to check again; the client is woken if they are queued earlier.
+    /// </summary>
+    public long? Check(long now)
     {
-        WaitsUntil = Math.Min(WaitsUntil, now + WaitMillisecondsMax);
-        if (now < WaitsUntil && !trackedKeys.HasPublished(_mark!.Value, connection))
-            return false;
-        (_mark, WaitsUntil) = (null, Deadline.Never);
-        return true;
+        Invariant.Holds(_mark is not null);
+        var until = timer.NextCheck(CommandWait.UntilWoken(WaitReason.Invalidations, WaitMillisecondsMax), now);
+        if (until is not null && !trackedKeys.HasPublished(_mark.Value, connection))
+            return until;
+        _mark = null;
+        timer.Stop(WaitReason.Invalidations);
+        return null;
     }
 }

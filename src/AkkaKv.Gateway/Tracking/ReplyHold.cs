@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// that value for good if the invalidation came first. With REDIRECT, the replies wait until the target has sent the invalidations. Used on
 /// the loop's thread.
 /// </summary>
-internal sealed class ReplyHold(ClientRegistry clients, TrackedKeys trackedKeys, ClientState client)
+internal sealed class ReplyHold(ClientRegistry clients, TrackedKeys trackedKeys, ClientState client, WaitTimer timer)
 {
     /// <summary>After this time the client's whole cache is invalidated instead, which is correct whatever is still missing.</summary>
     private const int HoldMillisecondsMax = 1000;
@@ -19,30 +19,31 @@ internal sealed class ReplyHold(ClientRegistry clients, TrackedKeys trackedKeys,
     /// <summary>The <see cref="PubSub.MessageQueue.InvalidationMark"/> of the REDIRECT target; null until the writes are in it.</summary>
     private long? _targetMark;
 
-    /// <summary>When the hold ends at the latest; <see cref="Deadline.Never"/> while nothing is held.</summary>
-    public long Until { get; private set; } = Deadline.Never;
-
-    /// <summary>Returns true if the replies may be sent. On false, the client is woken when to retry.</summary>
+    /// <summary>
+    /// Returns null if the replies may be sent; otherwise the latest time to check again. The client may be woken earlier.
+    /// </summary>
     /// <param name="mark">The <see cref="PubSub.ChangeRelay.Mark"/> that covers the writes.</param>
-    public bool TryRelease(Tracker tracker, long mark, long now)
+    public long? Check(Tracker tracker, long mark, long now)
     {
         var target = tracker.Redirect == 0 || tracker.Redirect == client.Id ? null : clients.Find(tracker.Redirect);
-        Until = Math.Min(Until, now + HoldMillisecondsMax);
         if (_targetMark is null)
         {
             if (!trackedKeys.HasPublished(mark, client.Connection))
             {
-                if (now < Until)
-                    return false;
+                if (timer.NextCheck(CommandWait.UntilWoken(WaitReason.Invalidations, HoldMillisecondsMax), now) is { } heldUntil)
+                    return heldUntil;
                 trackedKeys.InvalidateAll(tracker);
             }
 
-            (_targetMark, Until) = (target?.Messages?.InvalidationMark ?? 0, now + RedirectMillisecondsMax);
+            _targetMark = target?.Messages?.InvalidationMark ?? 0;
+            timer.Restart(WaitReason.Invalidations, now);
         }
 
-        if (now < Until && target?.IsStalled(now) == false && target.Messages?.HasSent(_targetMark.Value, client.Connection) == false)
-            return false;
-        (_targetMark, Until) = (null, Deadline.Never);
-        return true;
+        var until = timer.NextCheck(CommandWait.UntilWoken(WaitReason.Invalidations, RedirectMillisecondsMax), now);
+        if (until is not null && target?.IsStalled(now) == false && target.Messages?.HasSent(_targetMark.Value, client.Connection) == false)
+            return until;
+        _targetMark = null;
+        timer.Stop(WaitReason.Invalidations);
+        return null;
     }
 }

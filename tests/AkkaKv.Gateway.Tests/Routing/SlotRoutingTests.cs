@@ -161,7 +161,7 @@ public sealed class SlotRoutingTests : IDisposable
     [Fact]
     public void After_a_timeout_no_command_waits_for_the_same_pause()
     {
-        var (gate, timeout) = (new SlotGate(), TimeSpan.FromSeconds(1));
+        var (gate, timeout) = (new SlotGate(new WaitTimer()), TimeSpan.FromSeconds(1));
         Assert.NotNull(gate.NextCheck(FrozenIn(move: 5), now: 0, timeout));
         Assert.Null(gate.NextCheck(FrozenIn(move: 5), now: 2_000, timeout));
         gate.EndCommand();
