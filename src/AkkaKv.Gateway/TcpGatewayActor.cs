@@ -50,6 +50,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private ClientLoopGroup? _loops;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
+    private bool _isDrained;
     private IChangeListener[] _changeListeners = [];
     private long _leaderSeenAt;
 
@@ -86,8 +87,6 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
-
-    private bool IsDrained => ActorRefs.Nobody.Equals(_drainRequester);
 
     /// <summary>Returns the props of a gateway actor.</summary>
     /// <param name="settings">The startup settings.</param>
@@ -207,7 +206,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void OnAccepted(Accepted accepted)
     {
         _gateway.Statistics.CountConnection();
-        if (IsDrained)
+        if (_isDrained)
         {
             accepted.Socket.Dispose();
             return;
@@ -257,7 +256,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         if (!_handshakes.Remove(completed.Handshake) || completed.Client is null)
             return; // The handshake was closed or has failed.
         var rejection = _admission.CheckLimits(completed.Client.Remote);
-        if (rejection is null && !IsDrained)
+        if (rejection is null && !_isDrained)
         {
             Serve(completed.Handshake.ClientLoop, completed.Client);
             return;
@@ -366,6 +365,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void OnDrain(GatewayMessage.Drain drain)
     {
         _drainRequester = Sender;
+        _isDrained = false;
         StopAccepting();
         SignalAll(ClientSignals.Drain);
         _leaderSeenAt = _gateway.Settings.Now;
@@ -388,11 +388,11 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void ReplyIfDrained()
     {
-        if (_drainRequester is null || _connections.Count > 0)
+        if (_drainRequester is null || _isDrained || _connections.Count > 0)
             return;
 
         _drainRequester.Tell(new GatewayMessage.Drained());
-        _drainRequester = ActorRefs.Nobody;
+        _isDrained = true;
     }
 
     private void AbortAll()

@@ -19,7 +19,7 @@ internal sealed class AccessGate(
     /// <summary>A command that has been blocked or paused for longer is checked again, as are those behind it.</summary>
     private const long ValidityMilliseconds = 500;
 
-    /// <summary>What has been found out since the last input arrived.</summary>
+    /// <summary>The state of the users, as determined since the last input arrived.</summary>
     private UsersState _known;
     private long _knownAt;
 
@@ -62,7 +62,11 @@ internal sealed class AccessGate(
         _refusesMoreInput = _known == UsersState.Unavailable && (requests.Input.WasFilled || requests.Input.UnreadBytes > requests.Bytes);
         var users = _known;
         if (users == UsersState.Unconfirmed)
-            (users, _knownAt) = (StateFor(command, arguments), loop.Now);
+        {
+            users = StateFor(command, arguments);
+            _knownAt = loop.Now;
+        }
+
         if (!client.TryRefreshUser(areUsersCurrent: users == UsersState.Current))
         {
             client.Close();
@@ -73,7 +77,8 @@ internal sealed class AccessGate(
         switch (step)
         {
             case AccessStep.Run:
-                (_known, _isOpen) = (UsersState.Current, true);
+                _known = UsersState.Current;
+                _isOpen = true;
                 return null;
             case AccessStep.RunProvisionally:
                 client.Authentication.MarkProvisional();

@@ -9,7 +9,10 @@ internal sealed class AccessSweeper(GatewaySettings settings, IReplicaView view,
 {
     private UserList? _users;
 
-    /// <summary>The last probe before the sweep from which on the users have been unconfirmed, and the time of that sweep.</summary>
+    /// <summary>
+    /// Null while the users are confirmed. Otherwise the last probe before the first sweep that found them unconfirmed, and the time of
+    /// that sweep.
+    /// </summary>
     private (long Probe, long Since)? _unconfirmed;
 
     public void Sweep(IEnumerable<ClientState> clients, long now)

@@ -66,12 +66,21 @@ internal sealed class Authentication
     /// <summary>True if the user was looked up in the server's current list.</summary>
     public bool IsCurrent => ReferenceEquals(_users, _monitor.Users);
 
-    public void MarkProvisional() => (_probe, IsProvisional) = (_monitor.LastProbe, !IsPermanent);
+    public void MarkProvisional()
+    {
+        _probe = _monitor.LastProbe;
+        IsProvisional = !IsPermanent;
+    }
 
     public void LogIn(User user, ReadOnlySpan<byte> password) => SetLogin(user, User.HashOf(password));
 
     /// <summary>Sets a user that is not in the server's list, so that no ACL command affects the client.</summary>
-    public void LogInPermanently(User user) => (User, IsPermanent, IsProvisional) = (user, true, false);
+    public void LogInPermanently(User user)
+    {
+        User = user;
+        IsPermanent = true;
+        IsProvisional = false;
+    }
 
     /// <summary>Reverts to the default user, or to no user if the default user requires a password.</summary>
     public void LogOut(long now)
@@ -91,7 +100,8 @@ internal sealed class Authentication
     /// </param>
     public bool TryRefresh(bool areUsersCurrent, bool mayLogOut)
     {
-        var (wasOfDeployment, wasProvisional) = (_isOfDeployment, _isLoginProvisional);
+        var wasOfDeployment = _isOfDeployment;
+        var wasProvisional = _isLoginProvisional;
         if (areUsersCurrent)
             IsProvisional = _isLoginProvisional = false;
         _isOfDeployment = _view.State.Shard?.HasDefinitions == true;
@@ -108,12 +118,17 @@ internal sealed class Authentication
         var hasReceivedUsers = !wasOfDeployment && _view.State.Shard is { IsFounder: false };
         if (!(hasReceivedUsers || wasProvisional) || User is not { } current || ReferenceEquals(current, user) || AcceptsLogin(current))
             return User is not null;
-        (User, _unauthenticatedSince) = (null, _settings.Now);
+        User = null;
+        _unauthenticatedSince = _settings.Now;
         return mayLogOut && wasProvisional && _passwordHash is null;
     }
 
-    private void SetLogin(User? user, string? passwordHash) =>
-        (User, _passwordHash, _isLoginProvisional) = (user, passwordHash, IsProvisional);
+    private void SetLogin(User? user, string? passwordHash)
+    {
+        User = user;
+        _passwordHash = passwordHash;
+        _isLoginProvisional = IsProvisional;
+    }
 
     private bool AcceptsLogin(User user) => user.IsOpen || (user.IsEnabled && _passwordHash is { } hash && user.Passwords.Contains(hash));
 }

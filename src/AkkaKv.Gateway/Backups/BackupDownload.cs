@@ -84,7 +84,7 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
         }
     }
 
-    /// <summary>Lets go of the items that the writer holds, if the view has been abandoned while the client does not read.</summary>
+    /// <summary>Releases the items that the writer holds, if the view has been abandoned while the client does not read.</summary>
     public void ReleaseIfAbandoned()
     {
         if (Volatile.Read(ref _view)?.IsAbandoned != true)
@@ -134,6 +134,8 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
     private void End(string error)
     {
         _view?.Dispose();
-        (_view, _writer, _error) = (null, null, error);
+        _view = null;
+        _writer = null;
+        _error = error;
     }
 }

@@ -37,8 +37,8 @@ internal sealed class BlockingState(
 
     private volatile BlockedClient? _blocked;
 
-    /// <summary>Set by CLIENT UNBLOCK: the error to reply with, or "" to reply as on a timeout.</summary>
-    private volatile string? _unblockError;
+    /// <summary>Null unless CLIENT UNBLOCK has ended the wait.</summary>
+    private volatile Unblocking? _unblocking;
 
     /// <summary>In milliseconds; null until the command first blocks. The timeout keeps running while the client is not queued.</summary>
     private long? _timeout;
@@ -56,7 +56,7 @@ internal sealed class BlockingState(
     public long RecheckAt { get; private set; }
 
     /// <summary>The error of CLIENT UNBLOCK, if any.</summary>
-    public string? Error => _unblockError is { Length: > 0 } error ? error : null;
+    public string? Error => _unblocking?.Error;
 
     private bool HasMadeLastAttempt { get; set; }
 
@@ -84,7 +84,7 @@ internal sealed class BlockingState(
             keys[i] = arguments[first + (i * keySpec.Step)].ToArray();
         _timeout ??= CommandWait.TimeoutOfArgument(command.TimeoutIn(arguments)!.Value);
         HasMadeLastAttempt = false;
-        _unblockError = null;
+        _unblocking = null;
         var blocked = new BlockedClient(connection, command, ChangeLog.IsReadBy(operation, arguments) ? 0 : database, keys);
         blockedClients.Enter(blocked, arguments);
         _blocked = blocked;
@@ -110,7 +110,7 @@ internal sealed class BlockingState(
             return BlockingAction.Attempt;
         }
 
-        if (_unblockError is null && timeoutAt is not null && mayWait)
+        if (_unblocking is null && timeoutAt is not null && mayWait)
         {
             RecheckAt = Math.Min(timeoutAt.Value, retryAt ?? Deadline.Never);
             return BlockingAction.Wait;
@@ -135,7 +135,7 @@ internal sealed class BlockingState(
     {
         if (!IsBlocked)
             return false;
-        _unblockError = error ?? "";
+        _unblocking = new Unblocking(error);
         connection.Signal(ClientSignals.Wake);
         return true;
     }
@@ -168,7 +168,11 @@ internal sealed class BlockingState(
             return false;
         Item? found = null;
         ShardState? shard = null;
-        Action<Item?> pin = item => (found, shard) = (item?.Pin(), view.State.Shard);
+        Action<Item?> pin = item =>
+        {
+            found = item?.Pin();
+            shard = view.State.Shard;
+        };
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
             if (!view.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
@@ -181,4 +185,7 @@ internal sealed class BlockingState(
 
         return true;
     }
+
+    /// <param name="Error">The error to reply with; null to reply as on a timeout.</param>
+    private sealed record Unblocking(string? Error);
 }

@@ -18,7 +18,8 @@ internal sealed record ClusterTopology(ImmutableArray<ClusterShard> Shards, Clus
     /// <summary>Returns the topology; null while the server does not know which servers of its own shard serve clients.</summary>
     public static ClusterTopology? Of(CommandContext context)
     {
-        var (gateway, reachedAt) = (context.Gateway, context.Client.LocalHost);
+        var gateway = context.Gateway;
+        var reachedAt = context.Client.LocalHost;
         if (gateway.Topology.OwnListing is not { } own)
             return null;
         var servers = own.Servers.Select(server => server with { ClientHost = ServerListing.HostFor(server.ClientHost, reachedAt) });

@@ -29,7 +29,11 @@ internal sealed class ListingObserver
         lock (_lock)
         {
             if (_policy is null || now - _observedAt >= ForgetAfterMilliseconds)
-                (_policy, _lastReady) = (new SentinelPolicy(status.Id), null);
+            {
+                _policy = new SentinelPolicy(status.Id);
+                _lastReady = null;
+            }
+
             _observedAt = now;
 
             // The previous report counts as true until now. Otherwise the gap between two observations would count as downtime, and one

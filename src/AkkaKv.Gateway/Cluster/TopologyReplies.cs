@@ -69,7 +69,8 @@ internal static class TopologyReplies
     /// <summary>Returns a node's line of CLUSTER NODES. The stream port stands for the cluster bus, and there are no pings.</summary>
     public static string LineOf(ClusterNode node, ClusterTopology topology)
     {
-        var (server, shard) = (node.Server, node.Shard);
+        var server = node.Server;
+        var shard = node.Shard;
         var isSelf = ReferenceEquals(node, topology.Self);
         var flags = (isSelf ? "myself," : "") + (node.IsPrimary ? "master" : "slave") + (server.IsDown ? ",fail" : "");
         var slots = node.IsPrimary && !shard.Slots.IsEmpty ? " " + shard.Slots.ToString().Replace(',', ' ') : "";

@@ -64,11 +64,12 @@ internal sealed class ClientFilter
     private static HashSet<long>? ReadIds(RequestArguments arguments, ref int i)
     {
         var ids = new HashSet<long>();
-        for (; i + 1 < arguments.Count && RespNumber.TryParse(arguments[i + 1], out var id); i++)
+        while (i + 1 < arguments.Count && RespNumber.TryParse(arguments[i + 1], out var id))
         {
             if (id <= 0)
                 return null;
             ids.Add(id);
+            i++;
         }
 
         return ids.Count == 0 ? null : ids;

@@ -54,7 +54,8 @@ internal static class ConfigCommands
         string? clusterChange = null;
         for (var i = 2; i < arguments.Count; i += 2)
         {
-            var (name, value) = (ArgumentText.Decode(arguments[i]).ToLowerInvariant(), ArgumentText.Decode(arguments[i + 1]));
+            var name = ArgumentText.Decode(arguments[i]).ToLowerInvariant();
+            var value = ArgumentText.Decode(arguments[i + 1]);
             if (Array.Find(ConfigParameter.All, parameter => parameter.Name == name) is not { } parameter)
                 return $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'";
             if (parameter.Setting is { } setting && ClusterConfig.IsChange(gateway.View, setting, value))

@@ -107,7 +107,8 @@ internal static class ConnectionCommands
         if (version is not (2 or 3))
             return "NOPROTO unsupported protocol version";
 
-        var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
+        var name = -1; // If an option is repeated, the last one wins.
+        var user = -1;
         for (var i = 2; i < arguments.Count; i++)
         {
             if (arguments.Is(i, "AUTH"u8) && i + 2 < arguments.Count)

@@ -148,7 +148,8 @@ internal static class InfoCommand
     /// </summary>
     private static void Replication(CommandContext context, StringBuilder text)
     {
-        var (gateway, primary) = (context.Gateway, ReportedRole.ForInfo(context));
+        var gateway = context.Gateway;
+        var primary = ReportedRole.ForInfo(context);
         var status = gateway.View.Status;
         Field(text, "role", primary is null ? "master" : "slave");
         if (primary is not null)

@@ -20,8 +20,11 @@ internal static class MemoryCommands
     private static void Stats(CommandContext context, RequestArguments arguments)
     {
         var view = context.View;
-        var (used, keys, resident) = (view.State.MemoryBytes, view.State.Count, Environment.WorkingSet);
-        var (allocated, committed) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
+        var used = view.State.MemoryBytes;
+        var keys = view.State.Count;
+        var resident = Environment.WorkingSet;
+        var allocated = GC.GetTotalMemory(forceFullCollection: false);
+        var committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
         var peak = Math.Max(used, view.Status.MemoryPeak);
         (string Name, long Value)[] counts =
         [
@@ -59,7 +62,8 @@ internal static class MemoryCommands
     private static void Doctor(CommandContext context, RequestArguments arguments)
     {
         var status = context.View.Status;
-        var (used, max) = (context.View.State.MemoryBytes, status.Memory.Max);
+        var used = context.View.State.MemoryBytes;
+        var max = status.Memory.Max;
         context.Replies.Verbatim(
             max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
             : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."

@@ -70,9 +70,14 @@ internal static class MemoryFields
     {
         if (bytes < 1024)
             return string.Create(CultureInfo.InvariantCulture, $"{bytes}B");
-        var (size, unit) = (bytes / 1024.0, 0);
-        for (; size >= 1024; unit++)
+        var size = bytes / 1024.0;
+        var unit = 0;
+        while (size >= 1024)
+        {
             size /= 1024;
+            unit++;
+        }
+
         return string.Create(CultureInfo.InvariantCulture, $"{size:0.00}{"KMGTPE"[unit]}");
     }
 }

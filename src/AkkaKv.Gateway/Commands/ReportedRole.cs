@@ -33,7 +33,8 @@ internal static class ReportedRole
     /// </summary>
     public static ShardServer? ForInfo(CommandContext context)
     {
-        var (gateway, client) = (context.Gateway, context.Client);
+        var gateway = context.Gateway;
+        var client = context.Client;
         if (client.LibraryName.StartsWith("ioredis", StringComparison.Ordinal))
             return ForRole(context);
         if (gateway.Topology.IsClusterMode || !client.IsStackExchangeRedis || gateway.Sentinel is not { IsInUse: true } sentinel)

@@ -10,7 +10,8 @@ internal static class StatisticsFields
 {
     public static void WriteTotals(GatewayContext gateway, StringBuilder text)
     {
-        var (statistics, state) = (gateway.Statistics, gateway.View.State);
+        var statistics = gateway.Statistics;
+        var state = gateway.View.State;
         var (commands, received, sent) = statistics.Rates;
         Field(text, "total_connections_received", statistics.ConnectionsReceived);
         Field(text, "total_commands_processed", statistics.Commands);

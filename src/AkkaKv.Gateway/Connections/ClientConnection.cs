@@ -456,7 +456,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _socket.ShutdownSend();
         _socket.Watch(NativeSocket.In);
         _deadlines.Clear();
-        Loop.ScheduleTimer(this, _closeAt = Deadline.After(Loop.Now, _lingerTimeout));
+        _closeAt = Deadline.After(Loop.Now, _lingerTimeout);
+        Loop.ScheduleTimer(this, _closeAt);
     }
 
     private void StopMessages()

@@ -49,7 +49,11 @@ internal sealed class ClientLoop : EventLoop, ILoopResources
     public int GetSendBudget()
     {
         if (_round != Iterations)
-            (_round, _sentInRound) = (Iterations, 0);
+        {
+            _round = Iterations;
+            _sentInRound = 0;
+        }
+
         return Math.Max(SliceSendBytesMin, RoundSendBytesMax - _sentInRound);
     }
 

@@ -77,7 +77,8 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     /// <summary>Sends as much of the output as possible, and clears it once all is sent.</summary>
     public SendOutcome Send(ReplyWriter output)
     {
-        for (var left = loop.GetSendBudget(); _sendOffset < output.Length;)
+        var left = loop.GetSendBudget();
+        while (_sendOffset < output.Length)
         {
             var chunk = output.From(_sendOffset).Span;
             var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(chunk[..Math.Min(chunk.Length, left)]);

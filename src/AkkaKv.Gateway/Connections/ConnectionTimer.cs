@@ -32,6 +32,9 @@ internal sealed class ConnectionTimer(LoopMember connection)
     public void Schedule(long time)
     {
         if (IsDue || _timerAt > time)
-            connection.Loop.ScheduleTimer(connection, _timerAt = time);
+        {
+            _timerAt = time;
+            connection.Loop.ScheduleTimer(connection, _timerAt);
+        }
     }
 }

@@ -55,10 +55,15 @@ internal sealed class ReplySender(
 
         var outcome = replies.Length == 0 ? SendOutcome.Complete : socket.Send(replies);
         if (outcome == SendOutcome.Partial)
-            (_readsAheadAt, UnsentBytes) = (loop.Now + ReadAheadAfterMilliseconds, ownBytes);
+        {
+            _readsAheadAt = loop.Now + ReadAheadAfterMilliseconds;
+            UnsentBytes = ownBytes;
+        }
+
         if (outcome != SendOutcome.Complete)
             return outcome;
-        (UnsentBytes, _isReadAheadSuspended) = (0, false);
+        UnsentBytes = 0;
+        _isReadAheadSuspended = false;
         processor.Pushes.Release();
         return SendOutcome.Complete;
     }

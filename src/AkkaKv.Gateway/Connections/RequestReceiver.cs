@@ -73,7 +73,10 @@ internal sealed class RequestReceiver(
         processor.Waits.IsDraining = true;
         socket.Cork();
         if (isAwaitingInput && processor.Recorder.IdleTime.TotalMilliseconds < ActiveMilliseconds)
-            connection.Loop.ScheduleTimer(connection, _nextRequestDeadline = connection.Loop.Now + (2 * ActiveMilliseconds));
+        {
+            _nextRequestDeadline = connection.Loop.Now + (2 * ActiveMilliseconds);
+            connection.Loop.ScheduleTimer(connection, _nextRequestDeadline);
+        }
     }
 
     /// <summary>Receives what has already arrived, and the rest of a partial request.</summary>
@@ -81,7 +84,11 @@ internal sealed class RequestReceiver(
     {
         var now = connection.Loop.Now;
         if (_drainEndsAt == Deadline.Never)
-            connection.Loop.ScheduleTimer(connection, _drainEndsAt = Deadline.After(now, drainGrace));
+        {
+            _drainEndsAt = Deadline.After(now, drainGrace);
+            connection.Loop.ScheduleTimer(connection, _drainEndsAt);
+        }
+
         if (now >= _drainEndsAt)
             return ReceiveOutcome.Close;
         if (_hasReceived)

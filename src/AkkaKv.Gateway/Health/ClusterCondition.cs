@@ -101,7 +101,8 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
     {
         var voters = servers.FindAll(static server => server.IsVoter);
         var majority = Quorum.Size(voters.Count);
-        var (silent, empty) = (In(servers, ServerState.Silent), In(servers, ServerState.Empty, ServerState.Emptied));
+        var silent = In(servers, ServerState.Silent);
+        var empty = In(servers, ServerState.Empty, ServerState.Emptied);
         if (silent.Count == servers.Count)
             return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses.");
         if (In(servers, ServerState.Refusing) is [_, ..] refusing)

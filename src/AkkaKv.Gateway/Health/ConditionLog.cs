@@ -19,7 +19,10 @@ internal sealed class ConditionLog(IReplicaView view, Func<ReplicaStatus, Cluste
         var status = view.Status;
         var condition = conditionOf(status);
         if (condition != _current)
-            (_current, _since) = (condition, now);
+        {
+            _current = condition;
+            _since = now;
+        }
 
         // A server that waits for an operator logs its own, more exact reason.
         var isExplained = status.Roster is null || (status.OperatorReason is not null && !condition.IsPermanent);

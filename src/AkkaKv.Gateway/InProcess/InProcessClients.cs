@@ -22,7 +22,8 @@ internal sealed class InProcessClients(ClientRegistry clients, Func<ClientLoop, 
     {
         var connection = connect(loop, new IncomingClient(null, null, transport.Attach));
         var client = connection.Client;
-        (client.Name, client.MayCrossSlots) = (Name, true);
+        client.Name = Name;
+        client.MayCrossSlots = true;
         client.Authentication.LogInPermanently(Application);
         _connections[client.Id] = connection;
         clients.Add(client);

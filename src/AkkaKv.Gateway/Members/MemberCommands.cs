@@ -71,7 +71,8 @@ internal static class MemberCommands
     /// <summary>The roster is empty while the cluster has the servers with which it was configured.</summary>
     private static void WriteRoster(CommandContext context, RequestArguments arguments)
     {
-        var (replies, settings) = (context.Replies, context.Settings.SharedSettings);
+        var replies = context.Replies;
+        var settings = context.Settings.SharedSettings;
         if (context.View.Status is not { Mode: StoreMode.Voter, Stage: not StoreStage.Yielded, Roster: { } roster } status)
         {
             replies.Error("LOADING this server has not loaded the cluster's data yet");

@@ -42,6 +42,7 @@ internal sealed class AbandonedRequest(GatewaySettings settings, ClientMemory cl
     {
         clientMemory.ChangeBuffers(_bufferBytes, bufferBytes);
         clientMemory.Keep(keptBytes - _keptBytes);
-        (_bufferBytes, _keptBytes) = (bufferBytes, keptBytes);
+        _bufferBytes = bufferBytes;
+        _keptBytes = keptBytes;
     }
 }

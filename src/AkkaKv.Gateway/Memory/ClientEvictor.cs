@@ -84,7 +84,8 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
         lock (_lock)
         {
             var holders = FindHolders(static client => client.Memory.KeptBytes + client.Memory.SubmittedBytes, ClientMemory.ShortBytesMax);
-            var (bytes, limit) = (holders.Sum(static holder => holder.Bytes), memory.KeptBytesMax);
+            var bytes = holders.Sum(static holder => holder.Bytes);
+            var limit = memory.KeptBytesMax;
             if (bytes <= limit)
                 return;
             Evict(
@@ -108,7 +109,8 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     /// <summary>The replica holds a submitted write whether or not its client is connected, so that memory is left out.</summary>
     private List<MemoryHolder<ClientState>> FindHolders(Func<ClientState, long> bytesOf, long bytesMin)
     {
-        var (now, holders) = (Now, new List<MemoryHolder<ClientState>>());
+        var now = Now;
+        var holders = new List<MemoryHolder<ClientState>>();
         foreach (var client in clients.All)
         {
             if (bytesOf(client) - client.Memory.SubmittedBytes is var bytes && bytes >= Math.Max(1, bytesMin) && !client.Memory.IsEvicted)

@@ -33,7 +33,8 @@ internal sealed class ClientMemory
 
     public ClientMemory(GatewaySettings settings, ClientRegistry clients)
     {
-        (_heap, _bytesMax) = (settings.Heap, settings.ClientBytesMax);
+        _heap = settings.Heap;
+        _bytesMax = settings.ClientBytesMax;
         Evictor = new ClientEvictor(this, clients, settings.Time);
         Reservations = new ReservationQueue(this);
     }
@@ -99,7 +100,7 @@ internal sealed class ClientMemory
         return false;
     }
 
-    /// <summary>Reacts to what no change of the account announces: a lower limit, and clients that have stalled.</summary>
+    /// <summary>Handles the changes that no allocation reports: a lower limit, and clients that have stalled.</summary>
     public void Sweep()
     {
         _heap.Report(HeapShare.Clients, Bytes);

@@ -23,7 +23,7 @@ internal sealed class ClientMeter(CommandContext context, RequestCursor requests
 
     public void Update() => _client.Memory.Set(RequestBytes, OutputBytes, KeptBytes);
 
-    /// <summary>Ends the client's reservation, if it has one. What its command has left behind stays charged.</summary>
+    /// <summary>Ends the client's reservation, if it has one. The buffers that the client still holds stay charged.</summary>
     public void EndReservation()
     {
         if (!context.Reservation.IsActive)

@@ -41,7 +41,8 @@ internal static class EvictionOrder
         if (holders.Sum(static holder => holder.Bytes) <= bytesMax)
             return []; // This saves the walk through their messages.
 
-        var (counted, bytes) = (new HashSet<ClientMessage>(), 0L);
+        var counted = new HashSet<ClientMessage>();
+        var bytes = 0L;
         for (var i = holders.Count - 1; i >= 0; i--)
         {
             bytes += holders[i].Bytes - holders[i].Messages.Sum(message => counted.Add(message) ? 0L : message.Bytes);

@@ -46,24 +46,19 @@ internal sealed class MemoryCharge(ClientMemory memory)
     public bool IsEvicted { get; private set; }
 
     /// <summary>Counts the objects that the connection has from now until <see cref="End"/>.</summary>
-    public void Begin(int connectionBytes) => memory.Keep(ConnectionBytes = connectionBytes);
+    public void Begin(int connectionBytes)
+    {
+        ConnectionBytes = connectionBytes;
+        memory.Keep(connectionBytes);
+    }
 
     /// <summary>Sets the charge to what has been measured, and evicts clients if its growth exceeds the limit.</summary>
     /// <param name="requestBytes">The memory of the current request and the transaction, which a reservation covers.</param>
     /// <param name="outputBytes">The other buffers: replies, writes without a reply, and input that was read ahead.</param>
     public void Set(long requestBytes, long outputBytes, long keptBytes)
     {
-        if (requestBytes == _requestBytes && outputBytes == _outputBytes && keptBytes == KeptBytes)
-            return;
-        var (before, keptChange) = (Bytes, keptBytes - KeptBytes);
-        (_requestBytes, _outputBytes, KeptBytes) = (requestBytes, outputBytes, keptBytes);
-
-        // Memory that changes its kind is removed first, so that it is never counted twice.
-        memory.Keep(Math.Min(0, keptChange));
-        CountBuffers();
-        memory.Keep(Math.Max(0, keptChange));
-        if (Bytes > before)
-            memory.Evictor.EvictIfExceeded();
+        if (requestBytes != _requestBytes || outputBytes != _outputBytes || keptBytes != KeptBytes)
+            Update(requestBytes, outputBytes, keptBytes);
     }
 
     /// <summary>Raises the reservation. Only the <see cref="ReservationQueue"/> does that.</summary>
@@ -73,11 +68,11 @@ internal sealed class MemoryCharge(ClientMemory memory)
         CountBuffers();
     }
 
-    /// <summary>Ends the reservation, and charges what has become of it in the same step, so that no other client takes that.</summary>
+    /// <summary>Replaces the reservation with the measured memory in one step, so that no other client can reserve it in between.</summary>
     public void EndReservation(long requestBytes, long outputBytes, long keptBytes)
     {
-        (ReservedBytes, _requestBytes) = (0, -1);
-        Set(requestBytes, outputBytes, keptBytes);
+        ReservedBytes = 0;
+        Update(requestBytes, outputBytes, keptBytes);
     }
 
     /// <summary>
@@ -115,8 +110,13 @@ internal sealed class MemoryCharge(ClientMemory memory)
     public void OnAwaitingClient(long traffic, long now)
     {
         if (_isIdle || _hasWaitedForServer || traffic - _trafficAtProgress >= ProgressBytesMin)
-            (_trafficAtProgress, LastProgressAt) = (traffic, now);
-        (_isIdle, _hasWaitedForServer) = (BufferBytes == 0, false);
+        {
+            _trafficAtProgress = traffic;
+            LastProgressAt = now;
+        }
+
+        _isIdle = BufferBytes == 0;
+        _hasWaitedForServer = false;
     }
 
     /// <summary>Marks the client as evicted, and returns the bytes that it will free when it ends.</summary>
@@ -134,6 +134,22 @@ internal sealed class MemoryCharge(ClientMemory memory)
         EndReservation(0, 0, 0);
         memory.Keep(-ConnectionBytes);
         return _evictedBytes;
+    }
+
+    private void Update(long requestBytes, long outputBytes, long keptBytes)
+    {
+        var before = Bytes;
+        var keptChange = keptBytes - KeptBytes;
+        _requestBytes = requestBytes;
+        _outputBytes = outputBytes;
+        KeptBytes = keptBytes;
+
+        // Memory that changes its kind is removed first, so that it is never counted twice.
+        memory.Keep(Math.Min(0, keptChange));
+        CountBuffers();
+        memory.Keep(Math.Max(0, keptChange));
+        if (Bytes > before)
+            memory.Evictor.EvictIfExceeded();
     }
 
     private void CountBuffers()

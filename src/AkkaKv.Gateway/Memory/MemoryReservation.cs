@@ -50,7 +50,9 @@ internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory c
         return clientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
     }
 
-    /// <summary>Raises the reservation towards a size as far as memory is plentiful, and returns its size.</summary>
+    /// <summary>
+    /// Raises the reservation towards a size without waiting, and returns its size; see <see cref="ReservationQueue.Extend"/>.
+    /// </summary>
     public long Extend(long bytes)
     {
         clientMemory.Reservations.Extend(Charge, bytes);

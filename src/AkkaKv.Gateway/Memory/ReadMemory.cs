@@ -6,16 +6,16 @@ using AkkaKv.Gateway.Transactions;
 namespace AkkaKv.Gateway.Memory;
 
 /// <summary>
-/// The memory of one client's current read, whose need is not known in advance. A quick read runs first, and then reserves the size of its
-/// reply. A slow one gets an allowance from what is plentiful. If that is too small, it waits for four times as much and starts over.
-/// Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// Reserves the memory of one client's current read, whose size is not known in advance. A fast read runs first, and then reserves the size
+/// of its reply. A slow one runs under a limit, its allowance, which is reserved from the free memory without waiting. If it exceeds that,
+/// it waits for four times as much and starts over. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 internal sealed class ReadMemory(CommandContext context, RequestCursor requests, ClientMemory clientMemory)
 {
     /// <summary>The memory of a key that a read has looked up.</summary>
     private const int KeyBytes = 128;
 
-    /// <summary>The allowance of a read that has found no memory. Only as many run at once as the thread pool has threads.</summary>
+    /// <summary>The allowance of a read that could reserve no memory. Only as many run at once as the thread pool has threads.</summary>
     private const int AllowanceBytesMin = ReadSet.InlineBytesMax;
 
     /// <summary>The least allowance for which a read waits, so that it does not start over many times.</summary>
@@ -63,7 +63,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
             return context.Reservation.Reserve(input + NeededBytes);
         if (_exceededBytes > 0)
         {
-            // The read may well need less than the raised allowance, so it is content with half of what a small heap has.
+            // The read may well need less than the raised allowance, so in a small heap it reserves only half of what is available.
             var least = Math.Max(_exceededBytes * 9 / 8, (clientMemory.ReservableBytes - clientMemory.KeptBytes - input) / 2);
             return context.Reservation.Reserve(input + Math.Min(2 * RaisedBytes, least));
         }
@@ -87,7 +87,8 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     /// <summary>Takes the allowance for an attempt on the thread pool, and returns the environment with its limits.</summary>
     public ReadEnvironment Allow(in ReadEnvironment environment, bool isLarge)
     {
-        var (input, bytesMax) = (InputBytes, isLarge ? AllowanceBytesMax : Limits.OrdinaryMemoryBytesMax);
+        var input = InputBytes;
+        var bytesMax = isLarge ? AllowanceBytesMax : Limits.OrdinaryMemoryBytesMax;
         var reserved = context.Reservation.Extend(input + (2 * bytesMax)) - input;
         _allowedBytes = Math.Clamp(Math.Max(reserved / 2, Math.Min(reserved, RaisedBytes)), AllowanceBytesMin, bytesMax);
         var limits = Settings.LargeReadLimits with { MemoryBytes = Math.Min(Settings.LargeReadLimits.MemoryBytes, _allowedBytes) };
@@ -106,7 +107,11 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
         return true;
     }
 
-    public void EndCommand() => (_exceededBytes, NeededBytes) = (0, 0);
+    public void EndCommand()
+    {
+        _exceededBytes = 0;
+        NeededBytes = 0;
+    }
 
     private ReadEnvironment Limit(in ReadEnvironment environment, long bytes) =>
         environment with { ReplyBytesMax = (int)Math.Min(Settings.ReplyBytesMax, bytes + FramingBytes), MemoryBytesMax = bytes };

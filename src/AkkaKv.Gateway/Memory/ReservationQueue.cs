@@ -34,7 +34,7 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// <summary>A stalled client cannot keep the priority from the others.</summary>
     private bool IsPriorityFree => _priority is null || _priority.Client.IsStalled(memory.Evictor.Now);
 
-    /// <summary>Grants a reservation if it fits now. The priority goes to the clients that wait.</summary>
+    /// <summary>Grants a reservation if it fits now. It can take the priority only if no client is queued.</summary>
     public bool TryGrant(MemoryReservation reservation)
     {
         lock (_lock)
@@ -77,7 +77,10 @@ internal sealed class ReservationQueue(ClientMemory memory)
         return ReserveOutcome.MustWait;
     }
 
-    /// <summary>Raises a reservation towards a size, by what other clients will not miss.</summary>
+    /// <summary>
+    /// Raises a reservation towards a size, by at most a quarter of the amount by which the free memory exceeds all buffers. Does nothing
+    /// while clients wait.
+    /// </summary>
     public void Extend(MemoryCharge charge, long bytes)
     {
         lock (_lock)
@@ -112,7 +115,7 @@ internal sealed class ReservationQueue(ClientMemory memory)
             FindNext().Reservation?.Client.Wake();
     }
 
-    /// <summary>Makes room for the clients that wait, at the expense of those that have stalled.</summary>
+    /// <summary>Evicts stalled clients until the waiting reservations fit.</summary>
     public void Sweep()
     {
         long neededBytes;
@@ -136,7 +139,9 @@ internal sealed class ReservationQueue(ClientMemory memory)
     /// </summary>
     private (MemoryReservation? Reservation, Verdict Verdict) FindNext()
     {
-        var (free, isPriorityFree, mayFitLater) = (Measure(), IsPriorityFree, false);
+        var free = Measure();
+        var isPriorityFree = IsPriorityFree;
+        var mayFitLater = false;
         foreach (var reservation in _waiting)
         {
             var verdict = Judge(reservation, free, isPriorityFree);
@@ -180,7 +185,8 @@ internal sealed class ReservationQueue(ClientMemory memory)
     private void Enqueue(MemoryReservation reservation)
     {
         _waiting.AddLast(reservation.Node);
-        (reservation.Charge.IsWaiting, _hasWaiting) = (true, true);
+        reservation.Charge.IsWaiting = true;
+        _hasWaiting = true;
         AddWaitingBytes(reservation.Charge.BufferBytes); // Also a barrier: memory that is freed from now on wakes a client.
     }
 
@@ -189,7 +195,8 @@ internal sealed class ReservationQueue(ClientMemory memory)
         if (!reservation.Charge.IsWaiting)
             return;
         _waiting.Remove(reservation.Node);
-        (reservation.Charge.IsWaiting, _hasWaiting) = (false, _waiting.Count > 0);
+        reservation.Charge.IsWaiting = false;
+        _hasWaiting = _waiting.Count > 0;
         AddWaitingBytes(-reservation.Charge.BufferBytes);
     }
 

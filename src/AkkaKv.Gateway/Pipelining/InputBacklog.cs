@@ -46,7 +46,9 @@ internal sealed class InputBacklog : IDisposable
         {
             var count = Math.Min(Math.Min(Bytes, BlockBytes - _start), destination.Length - taken);
             _blocks.Peek().AsSpan(_start, count).CopyTo(destination[taken..]);
-            (taken, _start, Bytes) = (taken + count, (_start + count) % BlockBytes, Bytes - count);
+            taken += count;
+            _start = (_start + count) % BlockBytes;
+            Bytes -= count;
             if (_start == 0)
                 ArrayPool<byte>.Shared.Return(_blocks.Dequeue());
         }
@@ -62,6 +64,8 @@ internal sealed class InputBacklog : IDisposable
         while (_blocks.TryDequeue(out var block))
             ArrayPool<byte>.Shared.Return(block);
         _blocks.TrimExcess();
-        (_last, _start, Bytes) = ([], 0, 0);
+        _last = [];
+        _start = 0;
+        Bytes = 0;
     }
 }

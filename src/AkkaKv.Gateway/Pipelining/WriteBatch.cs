@@ -199,7 +199,8 @@ internal sealed class WriteBatch(
             return;
         if (!mayBeInUse)
             PooledBuffer.Release(_buffer);
-        (_buffer, SubmittedBytes) = (default, 0);
+        _buffer = default;
+        SubmittedBytes = 0;
     }
 
     /// <summary>Keeps the whole submission for another attempt, because none of it was executed.</summary>
@@ -213,7 +214,9 @@ internal sealed class WriteBatch(
     /// <param name="replica">Explains a refusal, or null.</param>
     public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies, IReplicaView? replica = null)
     {
-        var (index, specials, executed) = (0, 0, 0);
+        var index = 0;
+        var specials = 0;
+        var executed = 0;
         for (; index < _length; index++)
         {
             var isSpecial = specials < _specials.Count && _specials[specials].Index == index;

@@ -73,7 +73,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
             settings.ShardLinks?.Publish(batches);
     }
 
-    /// <summary>Returns the length of the rest of the batch; null if other publishers have just taken the room.</summary>
+    /// <summary>Returns the length of the rest of the batch; null if other publishers have just filled the queue.</summary>
     private int? TryDeliverFirst(ReadOnlySpan<byte> batch, bool mayWait, long now)
     {
         if (!Publications.TryRead(ref batch, out var kind, out var channel, out var content)) return 0;

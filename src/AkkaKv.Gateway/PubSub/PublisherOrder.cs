@@ -8,19 +8,29 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Keeps one client's messages in order on all servers, although those of its scripts travel in the log and those of PUBLISH are broadcast.
-/// A script waits until the other servers have received the client's earlier broadcasts. PUBLISH waits until this server has delivered the
-/// messages of the client's earlier scripts, and tells the other servers to do the same. A client that uses only one of the two waits for
-/// neither. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// Ensures that subscribers on all servers receive one client's messages in the order in which it published them. Used by the thread that
+/// owns the <see cref="CommandProcessor"/>.
 /// </summary>
+/// <remarks>
+/// Messages take two paths. PUBLISH broadcasts its message directly to the other servers, whereas a script's messages are delivered when
+/// each server applies the log entry. Either path can be the faster one, so a client waits when it changes paths:
+/// <list type="bullet">
+/// <item>A script waits until the other servers have acknowledged the client's earlier broadcasts.</item>
+/// <item>
+/// PUBLISH waits until this server has delivered the messages of the client's earlier scripts. It then broadcasts their log index, so
+/// that the other servers deliver them first too.
+/// </item>
+/// </list>
+/// After a timeout the command proceeds, and its messages may arrive out of order.
+/// </remarks>
 internal sealed class PublisherOrder(
     GatewaySettings settings, Publications publications, Receipts receipts, ScriptMessages scriptMessages, ClientState client,
     WaitTimer timer)
 {
-    /// <summary>The <see cref="Publications.Position"/> after the client's last broadcast; 0 once that has arrived.</summary>
+    /// <summary>The <see cref="Publications.Position"/> after the client's last broadcast; 0 once no script has to wait for it.</summary>
     private long _broadcastEnd;
 
-    /// <summary>The entry with the client's last script message; null once a later broadcast cannot overtake it.</summary>
+    /// <summary>The log index of the client's last script that published; null once it has been broadcast to the other servers.</summary>
     private LogIndex? _scriptEntry;
 
     /// <summary>Records that the client has broadcast a message.</summary>
@@ -34,12 +44,14 @@ internal sealed class PublisherOrder(
         ? command == CommandTable.Exec && transaction.Broadcasts
         : PubSubCommands.IsPublish(command);
 
-    /// <summary>Returns true if a command is about to run a script that could overtake an earlier broadcast.</summary>
+    /// <summary>Returns true if a command runs a script whose messages could arrive before the client's last broadcast.</summary>
     public bool MayOvertake(CommandSpec command) => _broadcastEnd > 0 && (client.Transaction is { IsOpen: true } transaction
         ? command == CommandTable.Exec && transaction.HasScripts
         : command is ScriptOperation { IsTriedOutside: false });
 
-    /// <summary>Returns when to check again, or null if the command may proceed. The client is woken as soon as that may be so.</summary>
+    /// <summary>
+    /// Returns null if the command may proceed; otherwise when to check again. An acknowledgement or a delivery wakes the client earlier.
+    /// </summary>
     public long? Check(CommandSpec command, long now)
     {
         var broadcasts = Broadcasts(command);
@@ -60,8 +72,9 @@ internal sealed class PublisherOrder(
     }
 
     /// <summary>
-    /// Returns true if a PUBLISH outside a transaction must wait again instead of giving this reply. All waiting clients pass
-    /// <see cref="Check"/> together, so others may have taken the room.
+    /// Returns true if a PUBLISH outside a transaction was refused because the queue for the other servers is full, and must be repeated.
+    /// <see cref="Check"/> reserves no space in that queue, so other clients may have filled it since. After request-timeout, the client
+    /// gets the error.
     /// </summary>
     public bool MustRetry(ReadOnlySpan<byte> reply, long now) =>
         reply.StartsWith("-TRYAGAIN"u8)

@@ -27,12 +27,14 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     private (long Position, long At) _request;
     private long _arrived;
 
-    /// <summary>Publishers wait while more bytes than this are on their way, so that they keep to the pace of the other servers.</summary>
+    /// <summary>
+    /// Publishers wait while more bytes than this are unacknowledged, so that they send no faster than the other servers receive.
+    /// </summary>
     private long PacedBytesMax => Broadcast.QueuedBytesMaxIn(heap) / 8;
 
     /// <summary>
-    /// No message is accepted while more bytes than this are on their way. That leaves room in the queue for the slack of
-    /// <see cref="TryBroadcast"/>, and as much again for the publications that are not paced.
+    /// Messages are refused while more bytes than this are unacknowledged. The rest of the send queue is for concurrent calls of
+    /// <see cref="TryBroadcast"/>, and for the publications that are never refused.
     /// </summary>
     private long InFlightBytesMax => Broadcast.QueuedBytesMaxIn(heap) - (2 * PacedBytesMax);
 
@@ -84,10 +86,15 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
         _waiting.WakeAll();
     }
 
-    /// <summary>Returns the position that all servers which count have reached, and asks those that have not reached one.</summary>
+    /// <summary>
+    /// Returns the position that all responsive servers have acknowledged, and requests a receipt if any server is behind the wanted
+    /// position.
+    /// </summary>
     private long Survey(long wanted, long now)
     {
-        var (status, end, isAnyBehind) = (view.Status, publications.Position, false);
+        var status = view.Status;
+        var end = publications.Position;
+        var isAnyBehind = false;
         if (!view.State.Features.OrdersAllMessages)
             return end; // Earlier releases send no receipts.
 
@@ -102,7 +109,11 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
             }
 
             if (known.Position < wanted)
-                (known.AskedAt, isAnyBehind) = (known.AskedAt ?? now, true);
+            {
+                known.AskedAt = known.AskedAt ?? now;
+                isAnyBehind = true;
+            }
+
             if (known.AskedAt is not { } askedAt || now < Deadline.After(askedAt, peerMessageWait))
                 arrived = Math.Min(arrived, known.Position);
         }

@@ -106,6 +106,7 @@ internal sealed class ScriptMessages(Channels channels, CrossShardMessages other
         {
             if (_lostChannels.Count == 0)
                 return;
+            // The empty prefix matches every channel.
             lost = _lostChannels.Count > LostChannelsMax ? [[]] : [.. _lostChannels];
             _lostChannels.Clear();
         }

@@ -28,7 +28,9 @@ internal static class CursorCommands
         long? count = reader.TryTake("COUNT"u8) ? reader.TakeInteger(1, long.MaxValue) : null;
         if (reader.Left > 0)
             reader.RejectNext();
-        var (cursors, user, id) = (context.Gateway.Search.Cursors, context.Client.User!, IdIn(arguments));
+        var cursors = context.Gateway.Search.Cursors;
+        var user = context.Client.User!;
+        var id = IdIn(arguments);
         if (reader.Error is null && cursors.Read(id, user, count, context.Settings.Now) is { } page)
             page.Write(context.Replies);
         else

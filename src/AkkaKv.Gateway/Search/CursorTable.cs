@@ -62,9 +62,14 @@ internal sealed class CursorTable(TableCharge charge)
         {
             if (Find(id, user, now) is not { Cursor.Result: var result } entry)
                 return null;
-            (entry.Count, entry.UsedAt) = (count ?? entry.Count, now);
-            var rows = entry.Next..(entry.Next = result.EndOfPage(entry.Next, entry.Count, PageBytesMax));
-            return new CursorPage(result, rows, IsLast(rows, result, entry.Count) && Remove(id) ? 0 : id);
+            entry.Count = count ?? entry.Count;
+            entry.UsedAt = now;
+            var rows = entry.Next..result.EndOfPage(entry.Next, entry.Count, PageBytesMax);
+            entry.Next = rows.End.Value;
+            var isLast = IsLast(rows, result, entry.Count);
+            if (isLast)
+                Remove(id);
+            return new CursorPage(result, rows, isLast ? 0 : id);
         }
     }
 

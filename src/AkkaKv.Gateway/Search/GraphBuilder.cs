@@ -12,7 +12,7 @@ namespace AkkaKv.Gateway.Search;
 /// </summary>
 internal sealed class GraphBuilder(GraphCache graphs, IReplicaView view, TimeProvider clock, GraphDirectory? files, ILoggingAdapter log)
 {
-    /// <summary>The time between two looks at the state while there is work. Writers learn no sooner that they may continue.</summary>
+    /// <summary>The interval at which the state is checked while there is work. Throttled writes resume only after such a check.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
 
     /// <summary>With thousands of graphs the slice is longer, so that looking at them takes a small share of it.</summary>
@@ -95,7 +95,9 @@ internal sealed class GraphBuilder(GraphCache graphs, IReplicaView view, TimePro
     /// <summary>Looks at the state, works for a slice, and returns how long to pause.</summary>
     private TimeSpan Work()
     {
-        var (start, state, appliedBefore) = (Stopwatch.GetTimestamp(), view.State, _applied);
+        var start = Stopwatch.GetTimestamp();
+        var state = view.State;
+        var appliedBefore = _applied;
         _applied = state.AppliedIndex;
         graphs.Refresh(state, clock.GetMilliseconds());
         var slice = Slice + TimeSpan.FromTicks(graphs.Count * SlicePerGraph.Ticks);

@@ -11,7 +11,7 @@ namespace AkkaKv.Gateway.Search;
 /// client is suspended. Otherwise it is used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 /// <remarks>
-/// The size of a result is unknown until it arrives, so a query first asks without a permit. If its parts find no room, it drops them and
+/// The size of a result is unknown until it arrives, so a query first asks without a permit. If its parts do not fit, it drops them and
 /// starts over in the queue of <see cref="PartMemory.LargeQueries"/>.
 /// </remarks>
 internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : IDisposable
@@ -34,16 +34,21 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     private long _heldBytes;
     private bool _isEnded;
 
-    /// <summary>The error if a part has found no room; otherwise null.</summary>
-    private string? _memoryError;
+    /// <summary>True if the parts were dropped because they did not fit into the <see cref="PartMemory"/>.</summary>
+    private bool _areDropped;
 
-    /// <summary>What the next round goes by. It may be outdated, because every shard checks the index and its slots.</summary>
+    /// <summary>The error if the parts would not fit even without other queries; otherwise null.</summary>
+    private string? _tooLargeError;
+
+    /// <summary>
+    /// The shard state and the index that the next round uses. They may be outdated, because every shard checks both again.
+    /// </summary>
     public (ShardState Shard, ListedIndex Index) Target { get; set; }
 
     public PartCollector Parts { get; private set; } = new();
 
     /// <summary>The error for the client if <see cref="NextRound"/> returns null.</summary>
-    public string Error => _memoryError ?? Parts.Error;
+    public string Error => _areDropped ? _tooLargeError ?? BusyError : Parts.Error;
 
     /// <summary>Returns false if the client must suspend before <see cref="Ask"/>. It then holds the permit when it is resumed.</summary>
     public bool TryAdmit(long now)
@@ -75,11 +80,12 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     /// <inheritdoc cref="PartCollector.NextRound"/>
     public long? NextRound(long now)
     {
-        if (_memoryError is null)
+        if (!_areDropped)
             return Parts.NextRound(now, context.Settings.RequestTimeout);
-        if (_needsPermit || _memoryError != BusyError)
+        if (_needsPermit || _tooLargeError is not null)
             return null;
-        (_needsPermit, _memoryError) = (true, null);
+        _needsPermit = true;
+        _areDropped = false;
         return now;
     }
 
@@ -101,7 +107,7 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
         {
             if (_isEnded)
                 return;
-            if (_memoryError is null)
+            if (!_areDropped)
                 Add(shard, reply);
             if (--_pending > 0)
                 return;
@@ -113,18 +119,27 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     /// <summary>Keeps a part if there is room for it, and otherwise drops all parts.</summary>
     private void Add(int shard, RespValue? reply)
     {
-        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), memory.BytesMax);
+        var needed = Parts.Bytes + (reply?.Bytes.Length ?? 0);
+        var limit = memory.BytesMax;
         if (Hold(needed) <= (_needsPermit || needed <= SmallBytesMax ? limit : limit / SharedFraction))
+        {
             Parts.Add(shard, reply);
+        }
         else
-            (Parts, _memoryError) = (new PartCollector(), needed > limit ? memory.TooLargeError(needed) : BusyError);
+        {
+            Parts = new PartCollector();
+            _areDropped = true;
+            _tooLargeError = needed > limit ? memory.TooLargeError(needed) : null;
+        }
+
         Hold(Parts.Bytes);
     }
 
     /// <summary>Sets this query's share of the memory of all parts at this server, and returns that memory.</summary>
     private long Hold(long bytes)
     {
-        (var change, _heldBytes) = (bytes - _heldBytes, bytes);
+        var change = bytes - _heldBytes;
+        _heldBytes = bytes;
         return memory.Add(change);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels chan
     public const int CheckMilliseconds = 400;
 
     /// <summary>
-    /// How often in a row the subscriptions of a multiplexer are sent away. They return while it knows no primary, and always if the
+    /// How often in a row the subscriptions of a multiplexer are disconnected. They return while it knows no primary, and always if the
     /// application has asked for a replica.
     /// </summary>
     public const int MovesMax = 3;
@@ -69,8 +69,8 @@ internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels chan
     {
         lock (_lock)
         {
-            for (; ids.Length >= IdBytes; ids = ids[IdBytes..])
-                Remember(new Guid(ids[..IdBytes]), now)?.AtPrimaryUntil = now + BroadcastValidMilliseconds;
+            for (var start = 0; start + IdBytes <= ids.Length; start += IdBytes)
+                Remember(new Guid(ids.Slice(start, IdBytes)), now)?.AtPrimaryUntil = now + BroadcastValidMilliseconds;
         }
     }
 
@@ -130,7 +130,11 @@ internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels chan
             var multiplexer = _known.GetValueOrDefault(id);
             multiplexer?.ConnectedAt = now;
             if (multiplexer is not null && client.IsReplicaInInfo is { } isReplica)
-                (multiplexer.SeesReplica, multiplexer.SendsCommandsAt) = (isReplica, now);
+            {
+                multiplexer.SeesReplica = isReplica;
+                multiplexer.SendsCommandsAt = now;
+            }
+
             connections.Add((client, multiplexer));
         }
 
@@ -185,7 +189,7 @@ internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels chan
         /// <summary>True if it takes this server for a replica.</summary>
         public bool SeesReplica { get; set; }
 
-        /// <summary>Records that it has subscriptions at this replica. Returns true if they are to be sent away now.</summary>
+        /// <summary>Records that it has subscriptions at this replica. Returns true if their connection is to be closed now.</summary>
         public bool TryMoveSubscriptions(long now)
         {
             if (now - _subscribedAt > MovesMax * MoveIntervalMilliseconds)
@@ -193,7 +197,8 @@ internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels chan
             _subscribedAt = now;
             if (_moves == MovesMax || (_moves > 0 && now - _movedAt < MoveIntervalMilliseconds))
                 return false;
-            (_moves, _movedAt) = (_moves + 1, now);
+            _moves++;
+            _movedAt = now;
             return true;
         }
     }

@@ -70,9 +70,13 @@ internal sealed class SentinelPolicy(ReplicaId self)
             _servingAt[server] = now;
         var down = servers.Select(static server => server.Ordinal).Where(server => server != primary)
             .Where(server => !_servingAt.TryGetValue(server, out var servingAt) || now - servingAt >= DownAfterMilliseconds);
-        var (before, last, generation) = (View, _last, status.Primary?.Generation ?? 0);
+        var before = View;
+        var last = _last;
+        var generation = status.Primary?.Generation ?? 0;
         View = new SentinelView(self, primary, [.. down], status.Epoch.Round) { HasRoles = status.Primary is not null };
-        (_last, _unreadySince, _hasContact) = ((primary, generation, now), null, true);
+        _last = (primary, generation, now);
+        _unreadySince = null;
+        _hasContact = true;
 
         var events = new List<SentinelEvent>();
         events.AddRange(View.Down.Except(before.Down).Select(server => new SentinelEvent.ServerDown(server, server == last?.Server)));
@@ -87,7 +91,7 @@ internal sealed class SentinelPolicy(ReplicaId self)
         return events;
     }
 
-    /// <summary>A dismissed server stops.</summary>
+    /// <summary>Returns the servers that serve clients. A dismissed server does not count, because it is about to stop.</summary>
     private static List<ReplicaId> ServingOf(ReplicaStatus status, ImmutableArray<ServerListing> servers) =>
     [
         .. status.Peers.Where(static peer => peer.IsServing).Select(static peer => peer.Id)
@@ -123,7 +127,8 @@ internal sealed class SentinelPolicy(ReplicaId self)
         _unreadySince ??= now;
         if (!_hasContact || now - _unreadySince < ContactLostAfterMilliseconds)
             return [];
-        (View, _hasContact) = (View with { Primary = null }, false);
+        View = View with { Primary = null };
+        _hasContact = false;
         return [new SentinelEvent.ContactLost(WasPrimary: _last?.Server == self || _staleViewsEndAt is not null)];
     }
 }

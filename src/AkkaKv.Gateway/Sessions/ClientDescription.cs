@@ -27,7 +27,9 @@ internal static class ClientDescription
     /// <summary>Returns the client's line.</summary>
     public static string Of(ClientState client)
     {
-        var (status, transaction, subscriptions) = (client.Connection.Status, client.Transaction, client.Subscriptions);
+        var status = client.Connection.Status;
+        var transaction = client.Transaction;
+        var subscriptions = client.Subscriptions;
         var free = Math.Max(0, status.InputCapacity - status.InputBytes);
         var events = ((status.Interest & NativeSocket.In) != 0 ? "r" : "") + ((status.Interest & NativeSocket.Out) != 0 ? "w" : "");
         return string.Create(

@@ -101,7 +101,11 @@ internal sealed class CommandContext : IDisposable
     }
 
     /// <summary>Marks the start of the current command's reply.</summary>
-    public void BeginReply() => (_replyStart, _isLocalReplyTooLarge) = (Replies.Length, false);
+    public void BeginReply()
+    {
+        _replyStart = Replies.Length;
+        _isLocalReplyTooLarge = false;
+    }
 
     /// <summary>
     /// Charges the reply of a local command so far, which cannot wait for memory because it cannot be repeated. Once the result is false,

@@ -9,8 +9,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// Keeps one client's commands behind what must precede them, whatever their route: current users, invalidations,
-/// CLIENT PAUSE and the client's earlier messages. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// Delays one client's commands, whatever their route, until the users are current, earlier invalidations and messages are delivered, and
+/// CLIENT PAUSE has ended. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 internal sealed class CommandGates(
     CommandContext context, WriteExecutor writes, ProcessorWaits waits, AccessGate access, PushWriter pushes, ClientRegistry clients,
@@ -81,7 +81,10 @@ internal sealed class CommandGates(
         return messages.Count > 0;
     }
 
-    /// <summary>The messages of a provisional client wait until it is confirmed. The <see cref="AccessSweeper"/> then signals it.</summary>
+    /// <summary>
+    /// Returns false while the client's login rests on users that may be outdated. The <see cref="AccessSweeper"/> signals the client when
+    /// they are current.
+    /// </summary>
     private bool MayReceiveMessages()
     {
         if (_client.TryRefreshUser(_client.Authentication.CanBeConfirmed))

@@ -26,7 +26,8 @@ internal static class CommandRouter
         int? foreign = null;
         foreach (var next in new RequestSlots(RoutedArgumentsOf(command), arguments))
         {
-            if ((slot ??= next) != next && !allowsCrossSlot)
+            slot ??= next;
+            if (slot != next && !allowsCrossSlot)
                 return CrossSlotError;
             foreign ??= shard?.Redirects(next) == true ? next : null;
         }

@@ -54,8 +54,8 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
         if (slot is not null && client is { IsInTransaction: true, MayCrossSlots: false })
             client.Transaction!.AddSlot(slot.Value);
 
-        // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. A backup
-        // would pass for that of the shard which the store has replaced, and an empty index for that of the deployment.
+        // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. The backup
+        // of a store without slots could be mistaken for that of the shard it replaces, and its empty index for the deployment's.
         var needsSlots = slot is not null || command == CommandTable.BeginBackup || SearchCommands.SpansShards(command)
             || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Settings.AwaitsDeployment

@@ -60,7 +60,13 @@ internal sealed class Permit(ConcurrencyLimiter limiter, IClientConnection conne
     public bool IsHeld => _request is not null;
 
     /// <summary>Returns false if the client must suspend. It then holds the permit when it is resumed.</summary>
-    public bool TryAcquire() => IsHeld || limiter.TryAcquire(_request = new(connection));
+    public bool TryAcquire()
+    {
+        if (IsHeld)
+            return true;
+        _request = new(connection);
+        return limiter.TryAcquire(_request);
+    }
 
     public void Release()
     {

@@ -43,7 +43,10 @@ internal sealed class CurrentCommand(
         return Fail(StatusErrors.For(status, context.View));
     }
 
-    /// <summary>Completes a read or local command, unless it is an attempt that found nothing, or a PUBLISH that found no room.</summary>
+    /// <summary>
+    /// Completes a read or local command. A blocked command that found no data starts over instead, as does a PUBLISH that was refused
+    /// because its queue is full.
+    /// </summary>
     public ProcessorStep CompleteRead(bool isTimed)
     {
         queries.CompleteReply();

@@ -143,7 +143,8 @@ internal sealed class ProcessorWaits(
     /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>
     public ProcessorStep Hold(WaitReason reason, long until, Continuation next)
     {
-        (Next, Current) = (next, (reason, until));
+        Next = next;
+        Current = (reason, until);
         return ProcessorStep.Hold;
     }
 

@@ -114,7 +114,9 @@ internal sealed class ReadExecutor(
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
     public ReadOutcome Read(Route route)
     {
-        (_kind, _isInline, HasFailedAttempt) = (route.Kind, route.Tier == ExecutionTier.Inline, false);
+        _kind = route.Kind;
+        _isInline = route.Tier == ExecutionTier.Inline;
+        HasFailedAttempt = false;
         if (_pinned is null)
             Outcome = ReadUnderLease();
         if (Outcome != ReadOutcome.Done)
@@ -126,7 +128,8 @@ internal sealed class ReadExecutor(
         }
 
         _pinned = null;
-        var (environment, database) = (_memory.Allow(Environment, IsLarge), context.Client.Database);
+        var environment = _memory.Allow(Environment, IsLarge);
+        var database = context.Client.Database;
         using (pinned)
         {
             var isWithinLimits = pinned is PinnedTransaction transaction
@@ -169,7 +172,8 @@ internal sealed class ReadExecutor(
         if (IsResolved)
             return true;
         _kind = RouteKind.Blocking;
-        return IsResolved = TryReadStore() && Outcome != ReadOutcome.MustWait;
+        IsResolved = TryReadStore() && Outcome != ReadOutcome.MustWait;
+        return IsResolved;
     }
 
     /// <summary>
@@ -200,7 +204,8 @@ internal sealed class ReadExecutor(
     {
         if (Keys.LookedUp == Keys.Found || !runtime.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
             return;
-        var (keys, database) = (Operation.Keys, context.Client.Database);
+        var keys = Operation.Keys;
+        var database = context.Client.Database;
         var arguments = requests.Arguments;
         var last = keys.LastIn(arguments);
         for (var i = keys.FirstIn(arguments); i > 0 && i <= last; i += keys.Step)
@@ -328,7 +333,8 @@ internal sealed class ReadExecutor(
     /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
     private void ReadTransaction(KeyValueState state)
     {
-        var (transaction, environment) = (context.Client.Transaction!, _memory.WithoutAllowance(FullEnvironment));
+        var transaction = context.Client.Transaction!;
+        var environment = _memory.WithoutAllowance(FullEnvironment);
         var hasInlineBudget = _isInline || transaction.CanBePinned;
         if (transaction.Read(state, context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
         {
@@ -373,7 +379,9 @@ internal sealed class ReadExecutor(
     private void ReadKey(Item? item)
     {
         context.DiscardReply();
-        (Outcome, _pinned, Keys) = (ReadOutcome.Done, null, (1, item is null ? 0 : 1));
+        Outcome = ReadOutcome.Done;
+        _pinned = null;
+        Keys = (1, item is null ? 0 : 1);
         if (!IsServed(context.View.State))
             return;
         var operation = Operation;
@@ -423,7 +431,8 @@ internal sealed class ReadExecutor(
     private void Escalate(IPinnedRead? pinned)
     {
         context.AbandonReply();
-        (Outcome, _pinned) = (ReadOutcome.Escalate, pinned);
+        Outcome = ReadOutcome.Escalate;
+        _pinned = pinned;
     }
 
     private void Resolve(KeyValueState state)

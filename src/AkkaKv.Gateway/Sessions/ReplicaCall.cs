@@ -167,10 +167,18 @@ internal sealed class ReplicaCall(
     }
 
     /// <summary>Sets the outcome of a request that is not sent.</summary>
-    public void Refuse(ReplyStatus status) => (Status, Results) = (status, default);
+    public void Refuse(ReplyStatus status)
+    {
+        Status = status;
+        Results = default;
+    }
 
     /// <summary>Releases the results.</summary>
-    public void ClearResults() => (Results, Trace) = (default, null);
+    public void ClearResults()
+    {
+        Results = default;
+        Trace = null;
+    }
 
     private void Begin(bool isRead)
     {

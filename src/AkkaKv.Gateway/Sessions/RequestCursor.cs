@@ -148,9 +148,12 @@ internal sealed class RequestCursor(
     /// <summary>Gives away the request's array. Earlier <see cref="Arguments"/> still refer to it; later ones have only the name.</summary>
     public byte[] TakeBuffer()
     {
-        var (name, bytes) = (new OwnedArguments(), _bytes);
+        var name = new OwnedArguments();
+        var bytes = _bytes;
         name.Add(Arguments[0]);
-        (Rewritten, _bytes, IsBufferTaken) = (name, 0, true);
+        Rewritten = name;
+        _bytes = 0;
+        IsBufferTaken = true;
         return Input.TakeReserved(bytes);
     }
 
@@ -158,7 +161,10 @@ internal sealed class RequestCursor(
     public void Consume()
     {
         Input.Consume(_bytes);
-        (Command, Rewritten, Refusal, IsBufferTaken) = (null, null, null, false);
+        Command = null;
+        Rewritten = null;
+        Refusal = null;
+        IsBufferTaken = false;
         Position++;
     }
 
@@ -192,7 +198,8 @@ internal sealed class RequestCursor(
     /// </summary>
     private string? Reserve()
     {
-        var (needed, reserved) = (Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1), Input.ReservedBytes);
+        var needed = Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1);
+        var reserved = Input.ReservedBytes;
         var isPooled = needed <= PooledBytesMax;
         if (!isPooled && IsTooLongForLog(needed))
             return needed > limits.Current.LargeReadLimits.MemoryBytes ? LargeCommandBudget.MemoryError : MemoryErrors.Command;

@@ -179,7 +179,8 @@ internal sealed class WriteExecutor(
         var (queue, bytes) = _reservation;
         var buffer = queue is null ? Batch.Reserve(bytes) : queue.Reserve(bytes);
         buffer.Clear(); // The first write faults the pages in.
-        (_reservation, _isBufferReserved) = (default, true);
+        _reservation = default;
+        _isBufferReserved = true;
     }
 
     /// <summary>Submits the batch. Returns false if it needed no replica, and its replies have been written.</summary>
@@ -230,7 +231,8 @@ internal sealed class WriteExecutor(
 
     public void Dispose()
     {
-        (_reservation, _isBufferReserved) = (default, false);
+        _reservation = default;
+        _isBufferReserved = false;
         Batch.CancelReservation();
     }
 

@@ -17,7 +17,8 @@ internal sealed class DefinitionForwarder : IDisposable
 
     public DefinitionForwarder(GatewaySettings settings, IReplicaView view)
     {
-        (_view, _links) = (view, settings.ShardLinks);
+        _view = view;
+        _links = settings.ShardLinks;
         _coordinator = new DefinitionCoordinator(settings.RequestTimeout);
         _timer = new Timer(_ => Step(null));
     }

@@ -71,7 +71,8 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
     /// <exception cref="IOException">The reply lacks a field, or a field is malformed.</exception>
     public static ShardReport Parse(RespValue reply)
     {
-        var (listing, state) = (Field("listing"), Field("state"));
+        var listing = Field("listing");
+        var state = Field("state");
         return new(
             listing.IsNull ? null : ShardDecoder.DecodeListing(listing.Bytes.Span) ?? throw Invalid("listing"),
             state.IsNull ? null : ShardDecoder.DecodeState(state.Bytes.Span) ?? throw Invalid("state"))

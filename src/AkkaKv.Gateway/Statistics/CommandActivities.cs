@@ -26,7 +26,8 @@ internal static class CommandActivities
     {
         if (Activity.Current is not { IsAllDataRequested: true } command)
             return;
-        var (received, committed) = (repliedAt - times.Received, repliedAt - times.Committed);
+        var received = repliedAt - times.Received;
+        var committed = repliedAt - times.Committed;
         Add("queue", command.StartTimeUtc, received);
         Add("replicate", received, committed);
         if (times.Durable is { } durable)

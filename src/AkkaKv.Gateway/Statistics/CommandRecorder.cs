@@ -74,11 +74,13 @@ internal sealed class CommandRecorder(
     {
         if (_completedCount == 0)
             return;
-        var (now, count) = (_time.GetTimestamp(), _completedCount);
+        var now = _time.GetTimestamp();
+        var count = _completedCount;
         if (CommandActivities.HasListeners)
             Trace(_completed!.Name, count, null);
         var ticks = now - _since;
-        (_since, _completedCount) = (now, 0);
+        _since = now;
+        _completedCount = 0;
         loop.Statistics.Of(_completed!).Add(count, ticks);
         if (count == 1 && requests.Command == _completed)
             RecordIfSlow(ticks, _completed!, requests.Arguments);
@@ -118,7 +120,8 @@ internal sealed class CommandRecorder(
     /// <param name="trace">See <see cref="ReplicaCall.Trace"/>.</param>
     public void CountBatch(ReadOnlySpan<byte> submitted, (EntryTimes Times, long RepliedAt)? trace)
     {
-        var (now, count) = (_time.GetTimestamp(), 0);
+        var now = _time.GetTimestamp();
+        var count = 0;
         foreach (var run in _batched)
             count += run.Count;
         var share = (now - _since) / Math.Max(1, count);
@@ -183,7 +186,8 @@ internal sealed class CommandRecorder(
     {
         if (!IsSlow(ticks))
             return;
-        var (microseconds, time) = (ticks * MicrosecondsPerSecond / Stopwatch.Frequency, view.UnixMicroseconds / 1_000_000);
+        var microseconds = ticks * MicrosecondsPerSecond / Stopwatch.Frequency;
+        var time = view.UnixMicroseconds / 1_000_000;
         latency.Record(time, microseconds / 1000);
         if (slowLog.IsSlow(microseconds))
             slowLog.Add(time, microseconds, command, arguments, client);

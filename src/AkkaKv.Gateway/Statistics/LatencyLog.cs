@@ -29,7 +29,8 @@ internal sealed class LatencyLog
     {
         if (!IsSpike(milliseconds))
             return;
-        var (time, length) = (unixSeconds, (long)milliseconds);
+        var time = unixSeconds;
+        var length = (long)milliseconds;
         lock (_samples)
         {
             _longest = Math.Max(_longest, length);

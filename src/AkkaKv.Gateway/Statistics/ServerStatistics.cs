@@ -82,7 +82,8 @@ internal sealed class ServerStatistics
             {
                 if (_samples.Count < 2)
                     return default;
-                var (first, last) = (_samples.Peek(), _samples.Last());
+                var first = _samples.Peek();
+                var last = _samples.Last();
                 var seconds = (last.Time - first.Time) / 1000.0;
                 return (
                     Math.Max(0, last.Commands - first.Commands) / seconds,

@@ -35,7 +35,15 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
     /// <summary>The ID of the client that receives the invalidations instead; 0 for no redirection.</summary>
     public long Redirect { get; init; }
 
-    public byte[][] Prefixes { get; init => (field, Bytes) = (value, BytesOf(value)); } = [];
+    public byte[][] Prefixes
+    {
+        get;
+        init
+        {
+            field = value;
+            Bytes = BytesOf(value);
+        }
+    } = [];
 
     /// <summary>The memory of the <see cref="Prefixes"/>.</summary>
     public long Bytes { get; private init; }

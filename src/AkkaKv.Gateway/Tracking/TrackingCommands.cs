@@ -31,7 +31,8 @@ internal static class TrackingCommands
     /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
     private static string? Set(CommandContext context, RequestArguments arguments)
     {
-        var (isOn, before) = (arguments.Is(2, "ON"u8), context.Client.Tracker);
+        var isOn = arguments.Is(2, "ON"u8);
+        var before = context.Client.Tracker;
         if (!isOn && !arguments.Is(2, "OFF"u8))
             return Errors.Syntax;
         if (Read(context, arguments, before, out var tracker) is { } error)
@@ -60,7 +61,8 @@ internal static class TrackingCommands
 
     private static void Describe(CommandContext context, RequestArguments arguments)
     {
-        var (replies, tracker) = (context.Replies, context.Client.Tracker);
+        var replies = context.Replies;
+        var tracker = context.Client.Tracker;
         var flags = new List<string> { tracker is null ? "off" : "on" };
         if (tracker is not null)
         {
@@ -102,7 +104,11 @@ internal static class TrackingCommands
 
     private static string? Read(CommandContext context, RequestArguments arguments, Tracker? before, out Tracker tracker)
     {
-        var (isBroadcast, isOptIn, isOptOut, skipsOwn, redirect) = (false, false, false, false, 0L);
+        var isBroadcast = false;
+        var isOptIn = false;
+        var isOptOut = false;
+        var skipsOwn = false;
+        var redirect = 0L;
         var prefixes = new List<byte[]>();
         tracker = null!;
         for (var i = 3; i < arguments.Count; i++)

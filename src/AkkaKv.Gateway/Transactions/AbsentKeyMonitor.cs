@@ -38,7 +38,8 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
     /// <summary>Returns the condition that remains to be checked for a registered key when its transaction is applied.</summary>
     public WatchCondition ConditionOf(WatchedKey key)
     {
-        var (state, watchedAt) = (view.State, key.Seen.UnchangedUpTo!.Value);
+        var state = view.State;
+        var watchedAt = key.Seen.UnchangedUpTo!.Value;
 
         // An entry counts as applied before its listeners are notified, so the order of these three reads matters.
         var applied = state.AppliedIndex;

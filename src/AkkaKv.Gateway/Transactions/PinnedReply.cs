@@ -21,7 +21,8 @@ internal sealed class PinnedReply(CommandContext context, IReadOnlyList<QueuedCo
     /// <inheritdoc cref="PinnedTransaction.TryRead"/>
     public static bool TryWrite(CommandContext context, PinnedTransaction transaction, in ReadEnvironment environment)
     {
-        var (client, database) = (context.Client, context.Client.Database);
+        var client = context.Client;
+        var database = context.Client.Database;
         var others = client.Transaction!.LocalCommands is { } locals ? new PinnedReply(context, locals) : null;
         if (transaction.TryRead(context.Replies, environment, others))
             return true;
@@ -31,7 +32,10 @@ internal sealed class PinnedReply(CommandContext context, IReadOnlyList<QueuedCo
 
     public void RunAfter(int reads)
     {
-        for (; _next < locals.Count && locals[_next].Index == reads + _next; _next++)
+        while (_next < locals.Count && locals[_next].Index == reads + _next)
+        {
             locals[_next].Command.Run(context, locals[_next].Arguments);
+            _next++;
+        }
     }
 }

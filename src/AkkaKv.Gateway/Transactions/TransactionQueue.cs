@@ -71,7 +71,7 @@ internal sealed class TransactionQueue(
     /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
     public bool IsAborted { get; private set; }
 
-    /// <summary>True if the transaction is aborted, and keeps no commands because it has found no memory.</summary>
+    /// <summary>True if the transaction is aborted, and keeps no commands because there was no memory for one of them.</summary>
     public bool IsDiscarded { get; private set; }
 
     /// <summary>True if EXEC can be served by one consistent read. With <see cref="LocalCommands"/>, that must be pinned.</summary>
@@ -129,7 +129,10 @@ internal sealed class TransactionQueue(
     /// <summary>Aborts the transaction and frees its commands, so that the transactions of other clients can be completed.</summary>
     public void Discard()
     {
-        (IsAborted, IsDiscarded, LocalCommands, _localBytes) = (true, true, null, 0);
+        IsAborted = true;
+        IsDiscarded = true;
+        LocalCommands = null;
+        _localBytes = 0;
         _commands.Reset();
     }
 
@@ -139,7 +142,11 @@ internal sealed class TransactionQueue(
         : requestBytes + LocalCommandBytes);
 
     /// <summary>Records the slot of a queued command in cluster mode. As in Redis, EXEC reports that the slots differ.</summary>
-    public void AddSlot(int slot) => _isCrossSlot |= (_slot ??= slot) != slot;
+    public void AddSlot(int slot)
+    {
+        _slot ??= slot;
+        _isCrossSlot |= slot != _slot;
+    }
 
     /// <summary>Returns the existing bytes that must be copied to grow the buffer by <paramref name="bytes"/>.</summary>
     public int BytesMovedToFit(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
@@ -228,12 +235,15 @@ internal sealed class TransactionQueue(
     private byte[]? AddContext(User user, MemoryCharge memory)
     {
         var logsMessages = LogsMessages;
-        (_prepared, UnloggedCommands) = (null, LocalCommands);
+        _prepared = null;
+        UnloggedCommands = LocalCommands;
         var namesUser = _needsCaller && !user.IsUnrestricted;
         if (!namesUser && (!HasScripts || (scripts.NeedsNoContext(user) && !logsMessages)))
             return null;
 
-        var (reader, prepared, unlogged) = (new OperationReader(), new OperationWriter(), new List<QueuedCommand>());
+        var reader = new OperationReader();
+        var prepared = new OperationWriter();
+        var unlogged = new List<QueuedCommand>();
         var commands = _commands.Written;
         for (int index = 0, locals = 0; index < Count; index++)
         {
@@ -262,7 +272,8 @@ internal sealed class TransactionQueue(
                 return ImmediateReply.Error(clientMemory.Error);
         }
 
-        (_prepared, UnloggedCommands) = (prepared, unlogged.Count > 0 ? unlogged : null);
+        _prepared = prepared;
+        UnloggedCommands = unlogged.Count > 0 ? unlogged : null;
         return null;
     }
 

@@ -27,7 +27,9 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
         replies = replies[(replies.IndexOf((byte)'\n') + 1)..];
         writer.Array(count);
-        var (localBytes, next, bytesMax) = (0, 0, context.Settings.LocalReplyBytesMax);
+        var localBytes = 0;
+        var next = 0;
+        var bytesMax = context.Settings.LocalReplyBytesMax;
         for (var index = 0; index < count; index++)
         {
             if (next == locals.Count || locals[next].Index != index)

@@ -19,7 +19,8 @@ internal static class CommandDocs
 
     private static void Write(ReplyWriter replies, CommandSpec command)
     {
-        var (arguments, subcommands) = (Arguments[command], CommandCatalog.SubcommandsOf(command));
+        var arguments = Arguments[command];
+        var subcommands = CommandCatalog.SubcommandsOf(command);
         replies.Bulk(command.Name);
         replies.Map(3 + (arguments.IsEmpty ? 0 : 1) + (subcommands.IsEmpty ? 0 : 1));
         replies.Field("summary", command.Summary);

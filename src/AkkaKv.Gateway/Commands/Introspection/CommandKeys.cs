@@ -22,7 +22,8 @@ internal static class CommandKeys
         }
 
         var keys = command.Keys;
-        var (first, last) = (keys.FirstIn(request), keys.LastIn(request));
+        var first = keys.FirstIn(request);
+        var last = keys.LastIn(request);
         if (first == 0 || last < first)
         {
             if (first > 0 && command.Group == "scripting") replies.Array(0); // A script may have no keys.

@@ -41,7 +41,8 @@ internal static class KeySpecifications
         if (keys.First == 0 || !CommandCatalog.SubcommandsOf(command).IsEmpty)
             yield break;
 
-        var (first, last) = (FlagsOf(command, isFirst: true), FlagsOf(command, isFirst: false));
+        var first = FlagsOf(command, isFirst: true);
+        var last = FlagsOf(command, isFirst: false);
         if (keys.Destination > 0)
             yield return Single(KeyFlags.Destination, keys.Destination);
         if (keys.Roles == default)

@@ -88,7 +88,8 @@ internal static class SyntaxParser
     private static List<string> Split(string text, char separator)
     {
         var parts = new List<string>();
-        var (start, depth) = (0, 0);
+        var start = 0;
+        var depth = 0;
         foreach (var (i, character) in (text + separator).Index())
         {
             if (character == '[') depth++;
