@@ -76,6 +76,7 @@ internal sealed class BlockingState(
     /// <summary>Joins the wait queues of a valid request's keys.</summary>
     public void Block(Operation operation, RequestArguments arguments, int database)
     {
+        Invariant.Holds(!IsBlocked);
         var command = (IBlockingCommand)operation;
         var keySpec = command.BlockingKeys;
         var first = keySpec.FirstIn(arguments);

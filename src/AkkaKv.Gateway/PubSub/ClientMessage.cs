@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -57,5 +58,10 @@ internal sealed class ClientMessage
 
     /// <summary>Removes a reference.</summary>
     /// <returns>True if it was the last.</returns>
-    public bool Release() => Interlocked.Decrement(ref _references) == 0;
+    public bool Release()
+    {
+        var references = Interlocked.Decrement(ref _references);
+        Invariant.Holds(references >= 0);
+        return references == 0;
+    }
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -22,6 +23,7 @@ internal sealed class PushWriter(Channels channels, ClientState client)
     /// <summary>Appends messages until the output reaches a size.</summary>
     public void Write(ReplyWriter output, int outputBytesMax)
     {
+        Invariant.Holds(Borrowed is null);
         while (output.Length < outputBytesMax && client.Messages!.Take() is { } message)
         {
             if (message.Bytes > CopiedBytesMax)

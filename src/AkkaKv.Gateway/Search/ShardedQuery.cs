@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
@@ -66,6 +67,7 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     /// <summary>Begins a round. The connection gets <see cref="ClientSignals.Resume"/> when all shards have replied or failed.</summary>
     public void Ask(RequestArguments command)
     {
+        Invariant.Holds(_pending == 0 && (_permit.IsHeld || !_needsPermit));
         var (request, shards) = Parts.BeginRound(Target.Shard.Directory, Target.Index, command);
         _pending = shards.Count;
         foreach (var shard in shards)

@@ -375,6 +375,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Runs a local command or a read on the calling thread.</summary>
     private ReadOutcome Run(Route route, CommandSpec command, RequestArguments arguments)
     {
+        Invariant.Holds(_writes.IsEmpty); // A read must see the client's earlier writes.
         if (route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait))
             return _reads.Read(route);
         Meter.EndReservation(); // What a local command makes of its request, such as a message, is charged by itself.

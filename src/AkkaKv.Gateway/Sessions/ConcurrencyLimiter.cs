@@ -1,3 +1,5 @@
+using AkkaKv.Core;
+
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
@@ -45,6 +47,7 @@ internal sealed class ConcurrencyLimiter(int permits)
             }
             else
             {
+                Invariant.Holds(_inUse > 0);
                 _inUse--;
             }
         }

@@ -91,6 +91,7 @@ internal sealed class ProcessorWaits(
 
     public ProcessorStep Suspend(Continuation next)
     {
+        Invariant.Holds(Next is null);
         Next = next;
         ChargeBeforeWait();
         return ProcessorStep.Suspend;
@@ -98,6 +99,7 @@ internal sealed class ProcessorWaits(
 
     public ProcessorStep RunOnThreadPool(Action work)
     {
+        Invariant.Holds(Next is null && _slowWork is null);
         _slowWork = work;
         ChargeBeforeWait();
         return ProcessorStep.RunOnThreadPool;

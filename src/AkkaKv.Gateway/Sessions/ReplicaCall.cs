@@ -182,6 +182,7 @@ internal sealed class ReplicaCall(
 
     private void Begin(bool isRead)
     {
+        Invariant.Holds(Volatile.Read(ref _state) == Idle); // A reply does not say which request it answers.
         _isRead = isRead;
         Volatile.Write(ref _giveUpAt, Deadline.After(context.Now, Timeout));
         ClearResults();

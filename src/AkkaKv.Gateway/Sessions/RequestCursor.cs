@@ -90,6 +90,7 @@ internal sealed class RequestCursor(
     /// <param name="isAuthenticated">False to accept only the small requests that authentication needs.</param>
     public RequestStatus Read(bool isAuthenticated)
     {
+        Invariant.Holds(Command is null);
         if (Refusal is not null)
             return RequestStatus.Complete;
         if (_skipError is not null)
@@ -148,6 +149,7 @@ internal sealed class RequestCursor(
     /// <summary>Gives away the request's array. Earlier <see cref="Arguments"/> still refer to it; later ones have only the name.</summary>
     public byte[] TakeBuffer()
     {
+        Invariant.Holds(OwnsBuffer);
         var name = new OwnedArguments();
         var bytes = _bytes;
         name.Add(Arguments[0]);

@@ -100,6 +100,7 @@ internal sealed class WriteExecutor(
     /// <summary>Makes an attempt of a blocked command the only command of the batch. Returns an error if it is not allowed now.</summary>
     public string? AddAttempt(Operation operation, RequestArguments arguments)
     {
+        Invariant.Holds(Batch.IsEmpty);
         if (context.View.Status.Shortage is { } shortage && shortage.Refuses(operation))
             return StatusErrors.For(shortage.Status);
         Batch.Add(operation, arguments, context.View.State.Features, null, _client.Database, isSuppressed: false, _client.User!);
@@ -239,6 +240,7 @@ internal sealed class WriteExecutor(
     /// <summary>Returns what prevents a command of this size from joining the batch, or null.</summary>
     private WriteOutcome? Admit(int bytes)
     {
+        Invariant.Holds(!Batch.HasDeferred); // Deferred commands are resubmitted before any new one.
         // The reads of a batch's scripts and transactions are either all tracked or all untracked.
         var tracker = _client.ActiveTracker;
         if (Batch.Count == 0)

@@ -178,6 +178,7 @@ internal sealed class TransactionQueue(
     /// <param name="isSlow">True if a local command must not run on the event loop.</param>
     public void Add(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
+        Invariant.Holds(IsOpen && !IsDiscarded);
         if (command is Operation operation)
         {
             _commands.Write(operation, arguments, limits.Current.ValueBytesMax, _database);
@@ -324,7 +325,11 @@ internal sealed class TransactionQueue(
     }
 
     /// <summary>Pins a transaction for which <see cref="Read"/> has just checked the slot and the watched keys.</summary>
-    public PinnedTransaction Pin(KeyValueState state, long now) => new(_commands.Written.ToArray(), state, now);
+    public PinnedTransaction Pin(KeyValueState state, long now)
+    {
+        Invariant.Holds(CanBePinned);
+        return new(_commands.Written.ToArray(), state, now);
+    }
 
     /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>
     private bool HasLostShardChannel => _slot is { } slot && view.State.Shard?.Owns(slot) == false
