@@ -20,7 +20,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     private const int BlockedInputBytesMax = 1024 * 1024;
 
     /// <summary>The objects of an idle connection, and what TLS adds to them. The kernel and OpenSSL hold more, outside the heap.</summary>
-    public const int ObjectBytes = 4608;
+    public const int ObjectBytes = 4928;
     private const int TlsObjectBytes = 1792;
 
     private readonly IReplicaView _view;
