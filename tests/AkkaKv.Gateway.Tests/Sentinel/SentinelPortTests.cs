@@ -187,13 +187,17 @@ public sealed class SentinelPortTests
     [InlineData(true)]
     public void Subscribers_get_the_events_of_a_failover_and_no_published_messages(bool usesTls)
     {
-        using var fixture = Start(leader: 1, usesTls: usesTls);
+        using var fixture = Start(static settings => settings with { Time = new TestClock() }, leader: 1, usesTls: usesTls);
         var (byName, byPattern, dataClient) = (Connect(fixture), Connect(fixture), fixture.Connect());
         byName.Run($"{GetAddress} => [kv2, 6379]", "SUBSCRIBE +switch-master => [subscribe, +switch-master, 1]");
         byPattern.Do("HELLO", "3");
         byPattern.Run("PSUBSCRIBE [-+]sdown => [psubscribe, [-+]sdown, 1]");
         dataClient.Run("PUBLISH +switch-master forged => 0");
 
+        // The primary is down at the switch only if it was last seen serving long enough before.
+        fixture.Replica.IsReady = false;
+        fixture.Sweep();
+        fixture.Advance(TimeSpan.FromMilliseconds(SentinelPolicy.DownAfterMilliseconds));
         Report(fixture, leader: 2, unreachable: 1);
         Assert.Equal("[message, +switch-master, mymaster kv2 6379 kv3 6379]", byName.Read().ToString());
         byPattern.Expect(">4\r\n$8\r\npmessage\r\n$9\r\n[-+]sdown\r\n$6\r\n+sdown\r\n$24\r\nmaster mymaster kv2 6379\r\n");
