@@ -12,6 +12,10 @@ namespace AkkaKv.Gateway.Tests.Routing;
 /// <summary>Drives a <see cref="CommandProcessor"/> on the test's thread, without a socket or an event loop. Waits take no time.</summary>
 internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisposable
 {
+    /// <summary>Reused, because growing a new buffer for each large request causes many full collections.</summary>
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _wire;
+
     private readonly CommandProcessor _processor;
     private readonly SemaphoreSlim _resumed = new(0);
     private readonly ReplyReader _reader = new();
@@ -57,7 +61,8 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     /// <summary>Executes requests as one pipeline and returns all replies. Arguments are Latin-1 text.</summary>
     public List<RespValue> Execute(params IEnumerable<string[]> requests)
     {
-        var wire = new ArrayBufferWriter<byte>();
+        var wire = _wire ??= new();
+        wire.ResetWrittenCount();
         foreach (var request in requests)
             RequestWriter.Write(wire, [.. request.Select(static argument => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(argument))]);
         for (var rest = wire.WrittenSpan; !rest.IsEmpty;)

@@ -18,8 +18,11 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
     public const string RestrictedUser = "restricted";
 
     /// <summary>A large value has this many elements, which together exceed <see cref="ReadSet.InlineBytesMax"/>.</summary>
-    private const int Elements = 300;
+    private const int ElementCount = 300;
     private const int ElementBytes = 900;
+
+    private static readonly string[] Elements = [.. Enumerable.Range(0, ElementCount).Select(i => $"x{i}".PadRight(ElementBytes, '.'))];
+    private static readonly string LongValue = string.Concat(Elements);
 
     /// <summary>Starts a gateway whose clock stands still, so that replies do not depend on when a request arrives.</summary>
     public static GatewayFixture StartGateway()
@@ -110,32 +113,31 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
     /// <summary>Returns a request that makes a key large; null for a counter, which must remain a number.</summary>
     private static string[]? Enlargement(ProcessorClient observer, string key, string scenario)
     {
-        var elements = Enumerable.Range(0, Elements).Select(static i => $"x{i}".PadRight(ElementBytes, '.'));
         switch (observer.Execute(["TYPE", key])[0].Text)
         {
             case "list":
-                return ["RPUSH", key, .. elements];
+                return ["RPUSH", key, .. Elements];
             case "set":
-                return ["SADD", key, .. elements];
+                return ["SADD", key, .. Elements];
             case "hash":
-                return ["HSET", key, .. elements.SelectMany(static field => new[] { field, "1" })];
+                return ["HSET", key, .. Elements.SelectMany(static field => new[] { field, "1" })];
             case "stream":
-                return ["XADD", key, "1-*", .. elements];
+                return ["XADD", key, "1-*", .. Elements];
             case "zset":
                 var score = observer.Execute(["ZRANGE", key, "0", "0", "WITHSCORES"])[0].Items[1].Text;
-                return ["ZADD", key, .. elements.SelectMany(member => new[] { score, member })];
+                return ["ZADD", key, .. Elements.SelectMany(member => new[] { score, member })];
             case "ReJSON-RL":
-                return ["JSON.ARRAPPEND", key, "$.tags", .. elements.Select(static element => $"\"{element}\"")];
+                return ["JSON.ARRAPPEND", key, "$.tags", .. Elements.Select(static element => $"\"{element}\"")];
             case "MBbloom--":
-                return ["BF.MADD", key, .. elements];
+                return ["BF.MADD", key, .. Elements];
             case "MBbloomCF":
-                return ["CF.INSERT", key, "ITEMS", .. elements];
+                return ["CF.INSERT", key, "ITEMS", .. Elements];
             case "CMSk-TYPE":
-                return ["CMS.INCRBY", key, .. elements.SelectMany(static item => new[] { item, "1" })];
+                return ["CMS.INCRBY", key, .. Elements.SelectMany(static item => new[] { item, "1" })];
             case "TopK-TYPE":
-                return ["TOPK.ADD", key, string.Concat(elements)]; // Many items would collide, with random results.
+                return ["TOPK.ADD", key, LongValue]; // Many items would collide, with random results.
             case "vectorset":
-                return ["VADD", key, "VALUES", "2", "-1", "-1", "x", "SETATTR", string.Concat(elements)];
+                return ["VADD", key, "VALUES", "2", "-1", "-1", "x", "SETATTR", LongValue];
             case "TDIS-TYPE":
                 return ["TDIGEST.ADD", key, .. Enumerable.Range(0, 5000).Select(static i => $"{i}")];
         }
@@ -143,7 +145,7 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
         var value = observer.Execute(["GET", key])[0].Text;
         return value.StartsWith("HYLL", StringComparison.Ordinal) ? ["PFADD", key, .. Enumerable.Range(0, 5000).Select(static i => $"{i}")]
             : scenario[..Math.Min(4, scenario.Length)] is "INCR" or "DECR" ? null
-            : ["APPEND", key, scenario == "LCS" ? elements.First() : string.Concat(elements)]; // LCS takes quadratic time.
+            : ["APPEND", key, scenario == "LCS" ? Elements[0] : LongValue]; // LCS takes quadratic time.
     }
 
     private static string[]? WithManyArguments(RouteStep step)
