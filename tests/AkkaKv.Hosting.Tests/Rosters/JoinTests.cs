@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Akka.Cluster;
 using AkkaKv.Core.Replication;
-using static AkkaKv.Hosting.Tests.EmbeddedServers;
+using static AkkaKv.Testing.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;

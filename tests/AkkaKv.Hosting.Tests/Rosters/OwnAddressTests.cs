@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using AkkaKv.Core.Replication;
-using static AkkaKv.Hosting.Tests.EmbeddedServers;
+using static AkkaKv.Testing.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;

@@ -3,7 +3,7 @@ using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Tests.Shards;
-using static AkkaKv.Hosting.Tests.EmbeddedServers;
+using static AkkaKv.Testing.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;

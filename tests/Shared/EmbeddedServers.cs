@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Hosting;
+using AkkaKv.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AkkaKv.Hosting.Tests;
+namespace AkkaKv.Testing;
 
 /// <summary>Numbered applications in this process that each embed a server, and a directory for their data.</summary>
 internal class EmbeddedServers : IAsyncDisposable
