@@ -128,9 +128,8 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
     [Fact]
     public async Task Every_server_takes_writes_and_a_crash_loses_no_increment_lock_or_watch()
     {
-        using var folder = new TemporaryFolder();
-        var servers = Array.ConvertAll(TestNode.StorageOptions(folder.Root), one => new KeyValueStore(one with { RedisCluster = true }));
-        var nodes = await Task.WhenAll(servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
+        await using var cluster = new EmbeddedServers(TestNode.LogOnlyErrors);
+        var servers = await cluster.StartClusterAsync(static options => options with { RedisCluster = true });
         foreach (var server in servers)
         {
             await using var direct = SharedStores.ClientOf(server);
@@ -148,7 +147,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
         var (confirmed, uncertain, crash) = (0, 0, (Task?)null);
         for (var afterCrash = 0; afterCrash < 20; afterCrash += crash?.IsCompleted == true ? 1 : 0)
         {
-            crash ??= confirmed == 20 ? nodes[0].DisposeAsync().AsTask() : null;
+            crash ??= confirmed == 20 ? cluster.CrashAsync(1) : null;
             try
             {
                 await client.IncrementAsync("count");
@@ -166,8 +165,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
         Assert.True(held.IsHeld);
         Assert.Equal(["count"], await client.ListKeysAsync("cou").ToListAsync());
         await held.ReleaseAsync();
-        await Task.WhenAll(nodes[1..].Select(node => node.DisposeAsync().AsTask()));
-        await Task.WhenAll(servers.Select(server => server.WhenClosed));
+        await cluster.CrashAllAsync();
     }
 
     private static Task WaitUntilConnectedAsync(KeyValueClient client) =>

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using AkkaKv.Core;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaKv.Hosting.Tests;
@@ -11,21 +10,16 @@ public sealed class ApplicationFixture : IAsyncLifetime
 {
     private readonly EmbeddedServers _servers = new();
 
-    public IKeyValueStore Store => _servers.Get<IKeyValueStore>(1);
+    public IKeyValueStore Store => _servers.Get<IKeyValueStore>(0);
 
-    public ActorSystem ActorSystem => _servers.Get<ActorSystem>(1);
+    public ActorSystem ActorSystem => _servers.Get<ActorSystem>(0);
 
-    public HealthCheckService Health => _servers.Get<HealthCheckService>(1);
+    public HealthCheckService Health => _servers.Get<HealthCheckService>(0);
 
     public async Task InitializeAsync()
     {
-        // A server whose thread is starved for longer than its lease reports that it is not ready.
-        await _servers.StartAsync(
-            EmbeddedServers.OptionsFor(_servers.Folder.Root) with { Lease = TimeSpan.FromSeconds(10), RequestTimeout = Wait.Timeout });
-
-        // The entry that enables the newer commands follows the one that makes the server ready.
+        await _servers.StartStoresAsync(1);
         await Wait.UntilAsync(async () => (await Health.CheckHealthAsync()).Status == HealthStatus.Healthy);
-        await Wait.UntilAsync(() => _servers[1].View.State.Level == FeatureLevel.Current);
     }
 
     public Task DisposeAsync() => _servers.DisposeAsync().AsTask();

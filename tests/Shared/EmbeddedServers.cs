@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -7,9 +9,12 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaKv.Testing;
 
 /// <summary>Numbered applications in this process that each embed a server, and a directory for their data.</summary>
-internal class EmbeddedServers : IAsyncDisposable
+/// <param name="configureApplication">Configures each application, before its server is added.</param>
+internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder>? configureApplication = null) : IAsyncDisposable
 {
-    private readonly Dictionary<int, IHost> _hosts = [];
+    public const string SystemName = "shop";
+
+    private readonly ConcurrentDictionary<int, IHost> _hosts = [];
 
     public TemporaryFolder Folder { get; } = new();
 
@@ -34,13 +39,36 @@ internal class EmbeddedServers : IAsyncDisposable
         LogSegmentSize = 8 * 1024 * 1024,
     };
 
+    /// <summary>Returns the options of a single server whose lease and requests survive the pauses of a loaded machine.</summary>
+    public static KeyValueStoreOptions PatientOptionsFor(string folder) => OptionsFor(folder) with
+    {
+        Lease = TimeSpan.FromSeconds(10), RequestTimeout = Wait.Timeout, StartupTimeout = Wait.Timeout, ClientThreads = 1,
+    };
+
+    /// <summary>Returns the options of each server of a cluster of three.</summary>
+    public static KeyValueStoreOptions[] ClusterOptionsFor(string folder)
+    {
+        var options = OptionsFor(folder) with { StartupTimeout = Wait.Timeout, InsecureCluster = true };
+        options = options with { Servers = [options.Self, NewEndpoint(2), NewEndpoint(3)] };
+        return [.. options.Servers.Select(one => options with { ServerId = one.Id, DataDirectory = Path.Combine(folder, $"{one.Id}") })];
+    }
+
+    /// <summary>Stops an application as a crash does: it does not leave its cluster, and hands nothing over.</summary>
+    public static async Task CrashAsync(IHost host, ActorSystem system)
+    {
+        ((ExtendedActorSystem)system).Abort();
+        await system.WhenTerminated.WaitAsync(Wait.Timeout);
+        host.Dispose();
+        Environment.ExitCode = 0; // Akka.Hosting reports the termination as a failure of the process.
+    }
+
     public static IHost Build(KeyValueStoreOptions options, Action<Exception>? onFatal = null) =>
         Build(akka => akka.WithKeyValueStore(options, onFatal));
 
     public static IHost Build(Action<AkkaConfigurationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka("shop", configure).AddKeyValueStore();
+        builder.Services.AddAkka(SystemName, configure).AddKeyValueStore();
         return builder.Build();
     }
 
@@ -52,21 +80,72 @@ internal class EmbeddedServers : IAsyncDisposable
     public string DirectoryOf(int number) => Folder.At($"{number}");
 
     /// <param name="number">The number of the application; null for the id of its server.</param>
-    public Task StartAsync(KeyValueStoreOptions options, int? number = null) =>
-        (_hosts[number ?? options.ServerId] = Build(options)).StartAsync();
+    public Task StartAsync(KeyValueStoreOptions options, int? number = null)
+    {
+        var host = Build(akka => (configureApplication?.Invoke(akka) ?? akka).WithKeyValueStore(options));
+        _hosts[number ?? options.ServerId] = host;
+        return host.StartAsync();
+    }
+
+    /// <summary>Starts a cluster of the servers 1 to 3, and returns them. They need not be ready yet.</summary>
+    public async Task<KeyValueStore[]> StartClusterAsync(Func<KeyValueStoreOptions, KeyValueStoreOptions> configure)
+    {
+        var all = ClusterOptionsFor(Folder.Root);
+        await Task.WhenAll(all.Select(options => StartAsync(configure(options))));
+        return Array.ConvertAll(all, options => this[options.ServerId]);
+    }
+
+    /// <summary>Starts single-server stores with the numbers from 0, and waits until each could become a shard.</summary>
+    public Task StartStoresAsync(int count, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(async number =>
+        {
+            var options = PatientOptionsFor(DirectoryOf(number));
+            await StartAsync(configure?.Invoke(number, options) ?? options, number);
+
+            // The listing and the newer commands follow the entry that makes the server ready.
+            await Wait.UntilAsync(async () =>
+                this[number].View.State.Level == FeatureLevel.Current && await ReadListingAsync(number) is not null);
+        }));
+
+    /// <summary>Joins the first stores into one deployment. Their numbers become the ids of their shards.</summary>
+    public async Task JoinShardsAsync(int count)
+    {
+        await this[0].ExecuteAsync("SHARD", ["CREATE", (await ReadListingAsync(0))!]);
+        for (var shard = 1; shard < count; shard++)
+        {
+            var added = (await this[0].ExecuteAsync("SHARD", ["ADD", (await ReadListingAsync(shard))!])).AsList();
+            await this[shard].ExecuteAsync("SHARD", ["JOIN", shard, added[1].AsBytes()!]);
+        }
+
+        await Wait.UntilAsync(() =>
+            Enumerable.Range(0, count).All(shard => this[shard].View.State.Shard!.Directory.Assignable.Count() == count));
+    }
+
+    public async Task CrashAsync(int number)
+    {
+        var (store, system) = (this[number], SystemOf(number));
+        _hosts.Remove(number, out var host);
+        await CrashAsync(host!, system);
+        await store.WhenClosed;
+    }
+
+    /// <summary>Ends the servers without the seconds that leaving a cluster takes.</summary>
+    public Task CrashAllAsync() => Task.WhenAll(Running.Select(CrashAsync));
 
     public async Task StopAsync(int number)
     {
         var store = this[number];
         using var host = _hosts[number];
-        _hosts.Remove(number);
+        _hosts.Remove(number, out _);
         await host.StopAsync();
         await store.WhenClosed;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Running.ToList().Select(StopAsync));
+        await Task.WhenAll(Running.Select(StopAsync));
         Folder.Dispose();
     }
+
+    private async Task<byte[]?> ReadListingAsync(int number) => (await this[number].ExecuteAsync("SHARD", ["STATE"])).AsList()[1].AsBytes();
 }

@@ -61,7 +61,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
         var lease = isEmbedded
             ? new() { HeartbeatTimeout = TimeSpan.FromSeconds(8), OperationTimeout = Wait.Timeout }
             : separate.LeaseOptions();
-        var stores = StorageOptions(_folder);
+        var stores = EmbeddedServers.ClusterOptionsFor(_folder);
         if (isEmbedded)
             _embedded.AddRange(stores.Select(options => new KeyValueStore(options)));
         foreach (var node in stores.Select(options => options.Self))

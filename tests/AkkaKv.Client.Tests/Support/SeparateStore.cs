@@ -7,8 +7,8 @@ namespace AkkaKv.Client.Tests;
 public sealed class SeparateStore : IAsyncLifetime, IDisposable
 {
     private readonly CertificateFolder _certificates = new();
+    private readonly EmbeddedServers _embedded = new(TestNode.LogOnlyErrors);
     private KeyValueStore[] _servers = [];
-    private TestNode[] _nodes = [];
     private FaultyProxy? _balancer;
 
     public IKeyValueStore Store => _servers[^1];
@@ -24,19 +24,14 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
     {
         var (certificate, key) = _certificates.Write("server");
         var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, Clients = true };
-        _servers =
-        [
-            .. TestNode.StorageOptions(_certificates.At("data"))
-                .Select(options => new KeyValueStore(options with { Tls = tls, Requirepass = "secret" })),
-        ];
-        _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
+        _servers = await _embedded.StartClusterAsync(options => options with { Tls = tls, Requirepass = "secret" });
         await Wait.UntilAsync(() => _servers.All(server => server.View.Status.Ready));
     }
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
-        await Task.WhenAll(_servers.Select(server => server.WhenClosed));
+        await _embedded.CrashAllAsync();
+        await _embedded.DisposeAsync();
     }
 
     public void Dispose()
@@ -83,7 +78,7 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Crashes the server that the leases use first.</summary>
-    public async Task CrashFirstServerAsync() => await _nodes[0].DisposeAsync();
+    public Task CrashFirstServerAsync() => _servers[0].WhenClosed.IsCompleted ? Task.CompletedTask : _embedded.CrashAsync(1);
 }
 
 [CollectionDefinition(nameof(WithSeparateStore))]

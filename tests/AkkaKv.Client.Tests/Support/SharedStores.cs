@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
@@ -5,15 +6,14 @@ using AkkaKv.Resp;
 namespace AkkaKv.Client.Tests;
 
 /// <summary>A store of one server, and a deployment of two shards with one server each.</summary>
-public sealed class SharedStores : IAsyncLifetime, IDisposable
+[SuppressMessage("Design", "CA1001", Justification = "xUnit disposes a fixture through IAsyncLifetime.")]
+public sealed class SharedStores : IAsyncLifetime
 {
-    private readonly TemporaryFolder _folder = new();
-    private KeyValueStore[] _servers = [];
-    private TestNode[] _nodes = [];
+    private readonly EmbeddedServers _embedded = new(TestNode.LogOnlyErrors);
 
-    public KeyValueStore Single => _servers[0];
+    public KeyValueStore Single => _embedded[2];
 
-    public KeyValueStore[] Shards => _servers[1..];
+    public KeyValueStore[] Shards => [_embedded[0], _embedded[1]];
 
     public static string AddressOf(KeyValueStore server) => $"127.0.0.1:{server.Options.Self.ClientPort}";
 
@@ -29,30 +29,17 @@ public sealed class SharedStores : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        // The lease is long enough to survive the pauses of a loaded machine.
-        _servers =
-        [
-            .. Enumerable.Range(0, 3).Select(number => new KeyValueStore(TestNode.StorageOptions(_folder.At($"{number}"), count: 1)[0] with
-            {
-                Lease = TimeSpan.FromSeconds(10), RequestTimeout = Wait.Timeout, ClientThreads = 1,
-            })),
-        ];
-        _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
-        var listings = await Task.WhenAll(_servers.Select(ListingOfAsync));
-        await Shards[0].ExecuteAsync("SHARD", ["CREATE", listings[1]]);
-        var added = (await Shards[0].ExecuteAsync("SHARD", ["ADD", listings[2]])).AsList();
-        await Shards[1].ExecuteAsync("SHARD", ["JOIN", added[0].AsInt64(), added[1].AsBytes()!]);
+        await _embedded.StartStoresAsync(3);
+        await _embedded.JoinShardsAsync(2);
         await Wait.UntilAsync(async () => (await TopologyOfAsync(Shards[0])).Shards.Count == 2);
         await MoveAsync(HashSlot.Count / 2, HashSlot.Count - 1, shard: 1);
     }
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
-        await Task.WhenAll(_servers.Select(server => server.WhenClosed));
+        await _embedded.CrashAllAsync();
+        await _embedded.DisposeAsync();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     /// <summary>Moves a range of slots, and waits until the shard serves all of them.</summary>
     public async Task MoveAsync(int first, int last, int shard)
@@ -70,15 +57,6 @@ public sealed class SharedStores : IAsyncLifetime, IDisposable
 
     private static async Task<Topology> TopologyOfAsync(KeyValueStore server) =>
         Topology.Parse($"{await server.ExecuteAsync("CLUSTER", ["NODES"])}");
-
-    /// <summary>The listing and the newer commands follow the entry that makes the server ready.</summary>
-    private static async Task<byte[]> ListingOfAsync(KeyValueStore server)
-    {
-        byte[]? listing = null;
-        await Wait.UntilAsync(async () => (listing = (await server.ExecuteAsync("SHARD", ["STATE"])).AsList()[1].AsBytes()) is not null
-            && server.View.State.Level == Core.FeatureLevel.Current);
-        return listing!;
-    }
 }
 
 /// <summary>These tests run one at a time, so they may flush the stores, change their settings or move slots.</summary>

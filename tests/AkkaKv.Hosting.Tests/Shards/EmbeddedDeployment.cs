@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
@@ -15,27 +14,9 @@ internal sealed class EmbeddedDeployment : EmbeddedServers
     public async Task StartAsync(
         int shards, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null, Func<Task>? beforeJoining = null)
     {
-        await Task.WhenAll(Enumerable.Range(0, shards).Select(shard =>
-        {
-            var options = OptionsFor(DirectoryOf(shard)) with
-            {
-                // Long enough to survive the pauses of a loaded machine.
-                Lease = TimeSpan.FromSeconds(10),
-                RequestTimeout = Wait.Timeout,
-                ClientThreads = 1,
-            };
-            return StartAsync(configure?.Invoke(shard, options) ?? options, shard);
-        }));
-        await EachAsync(shard => this[shard] is { View.State.Level: FeatureLevel.Current, Gateway.Gateway.Topology.OwnListing: not null });
+        await StartStoresAsync(shards, configure);
         await (beforeJoining?.Invoke() ?? Task.CompletedTask);
-        await this[0].ExecuteAsync("SHARD", ["CREATE", ShardEncoder.Encode(ListingOf(0))]);
-        for (var shard = 1; shard < shards; shard++)
-        {
-            await this[0].ExecuteAsync("SHARD", ["ADD", ShardEncoder.Encode(ListingOf(shard))]);
-            await this[shard].ExecuteAsync("SHARD", ["JOIN", shard, ShardEncoder.Encode(StateOf(0).Directory)]);
-        }
-
-        await EachAsync(shard => StateOf(shard).Directory.Assignable.Count() == shards);
+        await JoinShardsAsync(shards);
     }
 
     /// <summary>Restarts a shard's server on an empty directory.</summary>
