@@ -4,7 +4,7 @@ namespace AkkaKv.Compatibility.Tests;
 /// Checks that the command line restores the backups of earlier releases. If one of these tests fails, change the product, never the
 /// fixture.
 /// </summary>
-public sealed class RestoredBackupTests(RestoreTarget target) : IClassFixture<RestoreTarget>, IDisposable
+public sealed class RestoredBackupTests(SharedServer target) : IClassFixture<SharedServer>, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
@@ -34,9 +34,14 @@ public sealed class RestoredBackupTests(RestoreTarget target) : IClassFixture<Re
 
     private void AssertIsRestored(Fixture fixture)
     {
-        using var client = target.ConnectAndEmpty();
+        // Backups have much in common, so anything that is left of an earlier one could hide a loss.
+        using var client = target.Emptied().Connect();
+        Assert.Empty(ContentDump.Keys(client));
+        Assert.Empty(ContentDump.Functions(client));
+        Assert.Empty(ContentDump.Indexes(client));
+        Assert.Equal(["'user default on nopass ~* &* +@all'"], ContentDump.Users(client));
 
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", target.Address);
+        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", target.Server.Address);
 
         fixture.AssertIsContentOf(client);
     }

@@ -4,37 +4,21 @@ using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Import;
 
-/// <summary>One server process with the default settings, into which several test classes import and restore.</summary>
-public sealed class ImportTarget : IAsyncLifetime, IDisposable
+/// <summary>The server into which several test classes import and restore.</summary>
+public sealed class ImportTarget : SharedServer
 {
-    private readonly ProcessCluster _cluster = new(1);
     private readonly FailoverConnection _client;
 
-    public ImportTarget() => _client = _cluster[1].ConnectConsole();
+    public ImportTarget() => _client = Server.ConnectConsole();
 
-    internal ServerAddress Address => _cluster[1].ToAddress();
+    internal ServerAddress Address => Server.ToAddress();
 
     public static string FileOf(string name) => Path.Combine(AppContext.BaseDirectory, "Import", "Files", name);
 
-    public Task InitializeAsync()
-    {
-        _cluster[1].Start();
-        return _cluster[1].ExpectAsync("SET ready 1", "+OK");
-    }
-
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
+    public override void Dispose()
     {
         _client.Dispose();
-        _cluster.Dispose();
-    }
-
-    /// <summary>Removes what earlier tests have stored, for a test that does not begin by replacing the data.</summary>
-    internal ServerUnderTest Emptied()
-    {
-        Assert.All(["FLUSHALL", "FUNCTION FLUSH", "SCRIPT FLUSH"], command => Assert.Equal("+OK", _cluster[1].Ask(command)));
-        return _cluster[1];
+        base.Dispose();
     }
 
     public string Call(string command) => _client.Execute(command.Split(' ')).ToString();
@@ -42,7 +26,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     /// <summary>Runs commands that are separated by semicolons, and joins their replies in the same way.</summary>
     public string CallAll(string commands) => string.Join("; ", commands.Split("; ").Select(Call));
 
-    public Task EventuallyAsync(Func<bool> condition, string what) => _cluster[1].Process.EventuallyAsync(condition, what);
+    public Task EventuallyAsync(Func<bool> condition, string what) => Server.Process.EventuallyAsync(condition, what);
 
     /// <summary>Asserts that an import fails and leaves the old data, and returns its message.</summary>
     internal string AssertFails(Action<Importer> import)
