@@ -57,7 +57,7 @@ public sealed class MaintainedDataTests : IDisposable
         var fixture = Extract(release);
         Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run(["recover", "--data", _cluster[1].DataDirectory, "--yes", .. _cluster[1].AddressOptions]);
+        Subcommand.Run(["recover", "--data", _cluster[1].DataDirectory, "--yes", .. _cluster[1].AddressOptions]);
 
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
         fixture.AssertIsContentOf(client);

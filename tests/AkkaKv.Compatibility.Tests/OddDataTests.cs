@@ -15,16 +15,16 @@ public sealed class OddDataTests : IDisposable
     public void Store_starts_and_survives_a_backup_and_a_restore()
     {
         Directory.Move(_fixture.DataDirectory, _cluster[1].DataDirectory);
-        ServerBuild.Current.Run("backup", _cluster.At("offline"), "--data", _cluster[1].DataDirectory);
+        Subcommand.Run("backup", _cluster.At("offline"), "--data", _cluster[1].DataDirectory);
         using var client = StartAtCurrentLevel();
         _fixture.AssertIsContentOf(client);
         Assert.Equal("OK", client.Require("ACL", "DRYRUN", "on", "GET", "a)").Text);
 
-        ServerBuild.Current.Run("backup", _cluster.At("online"), "--servers", _cluster[1].Address);
+        Subcommand.Run("backup", _cluster.At("online"), "--servers", _cluster[1].Address);
         foreach (var backup in new[] { "offline", "online" })
         {
             client.Require("ACL", "DELUSER", "app", "on");
-            ServerBuild.Current.Run("restore", _cluster.At(backup), "--force", "--users", "--servers", _cluster[1].Address);
+            Subcommand.Run("restore", _cluster.At(backup), "--force", "--users", "--servers", _cluster[1].Address);
             _fixture.AssertIsContentOf(client);
         }
     }
@@ -34,7 +34,7 @@ public sealed class OddDataTests : IDisposable
     {
         Directory.Move(_fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
+        Subcommand.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
 
         using var client = StartAtCurrentLevel();
         _fixture.AssertIsContentOf(client);
@@ -45,7 +45,7 @@ public sealed class OddDataTests : IDisposable
     {
         using var client = StartAtCurrentLevel();
 
-        ServerBuild.Current.Run("restore", _fixture.Backup, "--users", "--servers", _cluster[1].Address);
+        Subcommand.Run("restore", _fixture.Backup, "--users", "--servers", _cluster[1].Address);
 
         Assert.Equal(File.ReadAllLines(_fixture.Keys).Where(IsStream), ContentDump.Keys(client));
         Assert.Contains(ContentDump.Users(client), static user => user.Contains("~app:* ~*", StringComparison.Ordinal));

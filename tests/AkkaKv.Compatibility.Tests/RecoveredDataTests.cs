@@ -13,7 +13,7 @@ public sealed class RecoveredDataTests : IDisposable
         var fixture = Fixture.Extract(release, _cluster.At("fixture"));
         Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
+        Subcommand.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
         Assert.Equal(release == Fixture.FirstRelease, File.Exists(Path.Combine(_cluster[1].DataDirectory, "insecure-cluster")));
 
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
@@ -32,7 +32,7 @@ public sealed class RecoveredDataTests : IDisposable
         }
 
         _cluster.Stop(1);
-        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
+        Subcommand.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
 
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
         Assert.Equal(2, indexes.Count);

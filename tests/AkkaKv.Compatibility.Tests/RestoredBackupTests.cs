@@ -41,7 +41,7 @@ public sealed class RestoredBackupTests(SharedServer target) : IClassFixture<Sha
         Assert.Empty(ContentDump.Indexes(client));
         Assert.Equal(["'user default on nopass ~* &* +@all'"], ContentDump.Users(client));
 
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", target.Server.Address);
+        Subcommand.Run("restore", fixture.Backup, "--users", "--servers", target.Server.Address);
 
         fixture.AssertIsContentOf(client);
     }

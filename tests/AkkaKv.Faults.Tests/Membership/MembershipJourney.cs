@@ -134,7 +134,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
     private async Task MemberAsync(string[] arguments)
     {
-        var output = await ServerBuild.Current.RunAsync(["member", .. arguments, "--servers", _voters[0].Address]);
+        var output = await Subcommand.RunAsync(["member", .. arguments, "--servers", _voters[0].Address]);
         _log($"> member {string.Join(' ', arguments.TakeWhile(static argument => argument[0] != '-'))}\n{output.TrimEnd()}");
     }
 

@@ -246,7 +246,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
     private async Task RunSubcommandAsync(params string[] arguments)
     {
         var timeout = Timeout * (2 + (options.Keys / 100_000));
-        var text = await ServerBuild.Current.RunAsync([.. arguments, "--servers", _shards[0].Addresses], timeout: timeout);
+        var text = await Subcommand.RunAsync([.. arguments, "--servers", _shards[0].Addresses], timeout: timeout);
         Log($"> {string.Join(' ', arguments)}\n{text.TrimEnd()}");
     }
 

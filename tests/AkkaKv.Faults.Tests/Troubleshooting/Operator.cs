@@ -58,14 +58,13 @@ internal sealed class Operator(ProcessCluster cluster, ICollection<string> seen)
             (cause, advice) = ($"{condition?["cause"]}", serves ? "" : $"{condition?["advice"]}");
             if ($"{condition?["name"]}" != name)
                 return false;
-            using var program = ServerBuild.Current.Start(["status", "--servers", server.Address, "-a", Password]);
-            var code = await program.ExitCodeAsync();
-            return Tells(status = program.Output) && code == (name == "healthy" ? 0 : 1);
+            (var code, status) = await Subcommand.InvokeAsync(["status", "--servers", server.Address, "-a", Password]);
+            return Tells(status) && code == (name == "healthy" ? 0 : 1);
         });
         if (!serves)
         {
-            string[] doctor = ["doctor", "--servers", server.Address, "--data", cluster.Folder];
-            await EventuallyAsync("doctor", async () => Tells(await RunAsync(doctor, exitCode: 1)));
+            string[] doctor = ["doctor", "--servers", server.Address, "-a", Password, "--data", cluster.Folder];
+            await EventuallyAsync("doctor", async () => Tells(await Subcommand.RunAsync(doctor, exitCode: 1)));
         }
 
         if (isLocal)
@@ -90,10 +89,11 @@ internal sealed class Operator(ProcessCluster cluster, ICollection<string> seen)
     /// <summary>Waits until the page of a healthy server, <c>status</c> and <c>doctor</c> all print a text about a sick one.</summary>
     public async Task ExpectAdviceAsync(string advice, ServerUnderTest healthy, string? onPage = null)
     {
-        string[] servers = ["--servers", healthy.Address];
+        string[] servers = ["--servers", healthy.Address, "-a", Password];
         await EventuallyAsync("the page", onPage ?? advice, async () => await Http.TryGetStringAsync(healthy.UriOf("cluster")) ?? "");
-        await EventuallyAsync("status", advice, () => RunAsync(["status", .. servers], exitCode: null));
-        await EventuallyAsync("doctor", advice, () => RunAsync(["doctor", .. servers, "--data", cluster.Folder], exitCode: null));
+        await EventuallyAsync("status", advice, () => Subcommand.RunAsync(["status", .. servers], exitCode: null));
+        await EventuallyAsync(
+            "doctor", advice, () => Subcommand.RunAsync(["doctor", .. servers, "--data", cluster.Folder], exitCode: null));
 
         Task EventuallyAsync(string tool, string text, Func<Task<string>> read) => healthy.Process.EventuallyAsync(
             async () => (await read()).Contains(text, StringComparison.Ordinal), $"{tool} prints '{text}'", interval: Wait.HttpInterval);

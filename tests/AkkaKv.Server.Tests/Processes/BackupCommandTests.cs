@@ -4,7 +4,7 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>Runs the subcommands as an operator would, as processes and over mutual TLS.</summary>
+/// <summary>Runs the subcommands as an operator would, over mutual TLS.</summary>
 public sealed class BackupCommandTests : ProcessTestBase
 {
     internal static readonly string[] Writes =
@@ -36,7 +36,7 @@ public sealed class BackupCommandTests : ProcessTestBase
         string[] options = ["--cacert", certificates.AuthorityFile, "--cert", certificate, "--key", key, "--servers", server.Address];
         server.Start();
         await server.Process.EventuallyAsync(
-            async () => await Start(["status", .. options]).ExitCodeAsync() == ExitCode.Success, "the server is ready");
+            async () => (await Subcommand.InvokeAsync(["status", .. options])).ExitCode == ExitCode.Success, "the server is ready");
         var tls = new Tls { CaFile = certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
         using var client = new FailoverConnection([server.ToAddress() with { Tls = tls }]);
         Assert.DoesNotContain(Writes.Select(line => client.Execute(line.Split(' '))), reply => reply.IsError);

@@ -20,7 +20,7 @@ public sealed class ExitCodeTests : ProcessTestBase
     }
 
     [Fact]
-    public Task Help_exits_with_0() => RunAsync(["--help"], ExitCode.Success, "Usage");
+    public async Task Help_exits_with_0() => Assert.Contains("Usage", await ServerBuild.Current.RunAsync(["--help"]));
 
     [Theory]
     [InlineData(0)]

@@ -12,7 +12,7 @@ public sealed class ImportTests(ImportTarget shared) : ProcessTestBase
     {
         var (source, target) = (await StartServerAsync(), shared.Emptied());
         foreach (var server in (ServerUnderTest[])[source, target])
-            await Wait.UntilAsync(async () => await Start(["status", "--servers", server.Address]).ExitCodeAsync() == ExitCode.Success);
+            await Wait.UntilAsync(async () => await Subcommand.InvokeAsync(["status", "--servers", server.Address]) is (0, _));
         using (var filled = source.ConnectConsole())
             Assert.DoesNotContain(BackupCommandTests.Writes.Select(line => filled.Execute(line.Split(' '))), static reply => reply.IsError);
         var before = ReadContent(source);

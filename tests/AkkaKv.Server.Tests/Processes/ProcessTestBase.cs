@@ -24,7 +24,7 @@ public abstract class ProcessTestBase : IDisposable
     /// <summary>Runs a subcommand, asserts its exit code and parts of its output, and returns the output.</summary>
     private protected static async Task<string> RunAsync(string[] arguments, int? exitCode = 0, params string[] parts)
     {
-        var output = await ServerBuild.Current.RunAsync(arguments, exitCode);
+        var output = await Subcommand.RunAsync(arguments, exitCode);
         Assert.All(parts, part => Assert.True(output.Contains(part, StringComparison.Ordinal), $"'{part}' is not in:\n{output}"));
         return output;
     }

@@ -42,8 +42,9 @@ public sealed class SubcommandLoginTests : ProcessTestBase
 
     private static async Task ExpectAsync(int exitCode, string text, string[] arguments, string? passwordVariable = null)
     {
-        Dictionary<string, string> environment = passwordVariable is null ? [] : new() { ["AKKAKV_AUTH"] = passwordVariable };
-        var output = await ServerBuild.Current.RunAsync(arguments, exitCode, environment: environment);
+        var output = passwordVariable is null
+            ? await RunAsync(arguments, exitCode)
+            : await ServerBuild.Current.RunAsync(arguments, exitCode, environment: new() { ["AKKAKV_AUTH"] = passwordVariable });
         Assert.Contains(text, output, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", output, StringComparison.Ordinal);
     }
