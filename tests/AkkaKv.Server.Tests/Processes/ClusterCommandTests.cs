@@ -95,6 +95,8 @@ public sealed class ClusterCommandTests : ProcessTestBase
             {
                 lost++; // The command raced with the disconnect and was not executed.
             }
+
+            Thread.Sleep(LongRun.Count(5, 0));
         }
 
         Assert.InRange(lost, 0, 1);

@@ -42,7 +42,7 @@ public abstract class ProcessTestBase : IDisposable
         Own(ServerBuild.Current.Start(arguments, environment));
 
     private protected ProcessCluster NewCluster(int size, string settings = "", string host = "127.0.0.1") =>
-        Own(new ProcessCluster(size, settings, new() { HostOf = _ => host }));
+        Own(new ProcessCluster(size, $"bootstrap-delay = 0s\n{settings}", new() { HostOf = _ => host }));
 
     /// <summary>Starts a store of one server, and waits until it is ready.</summary>
     private protected async Task<ServerUnderTest> StartServerAsync(string settings = "")
