@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Membership;
 using AkkaKv.Faults.Tests.Processes;
@@ -25,7 +26,7 @@ const string usage = """
 if (args is ["membership", .. { Length: <= 1 } release])
 {
     foreach (var killsLeader in new[] { false, true })
-        await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Console.WriteLine);
+        await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Pace.Full, Console.WriteLine);
     return 0;
 }
 

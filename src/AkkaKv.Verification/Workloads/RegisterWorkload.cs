@@ -13,7 +13,6 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     /// <summary>The fraction of contested operations that go to the keys of a <see cref="ModuleKeyType"/>.</summary>
     private const double ModuleShare = 0.3;
 
-    private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);
 
     private readonly string _name;
@@ -56,6 +55,9 @@ internal sealed class RegisterWorkload : IAsyncDisposable
             _keys[slot] = NewKey(slot);
         _clients = new ClientGroup(connect, clients, seed, RunClientAsync);
     }
+
+    /// <summary>The pause of a client after each completed command.</summary>
+    public TimeSpan ThinkTime { get; set; } = TimeSpan.FromMilliseconds(5);
 
     public long Done => Interlocked.Read(ref _done);
 

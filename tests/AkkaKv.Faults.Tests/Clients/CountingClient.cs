@@ -16,8 +16,8 @@ internal sealed class CountingClient : IAsyncDisposable
     private long _unknown;
 
     /// <summary>Counts at one server.</summary>
-    public CountingClient(ServerUnderTest server)
-        : this($"counter-{server.Id}", server.NewClient(Timeout), TimeSpan.FromMilliseconds(10))
+    public CountingClient(ServerUnderTest server, Pace pace)
+        : this($"counter-{server.Id}", server.NewClient(Timeout), TimeSpan.FromMilliseconds(10) * pace.PauseFactor)
     {
     }
 

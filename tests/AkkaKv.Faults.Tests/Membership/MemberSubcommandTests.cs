@@ -1,3 +1,4 @@
+using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -10,7 +11,7 @@ public sealed class MemberSubcommandTests(ITestOutputHelper output)
     [InlineData(false)]
     [InlineData(true)]
     public Task Cluster_grows_to_five_and_ends_on_three_new_servers_without_losing_or_doubling_a_write(bool killsLeader) =>
-        MembershipJourney.RunAsync(killsLeader, release: null, output.WriteLine);
+        MembershipJourney.RunAsync(killsLeader, release: null, Pace.OfTests, output.WriteLine);
 
     [Fact]
     public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()

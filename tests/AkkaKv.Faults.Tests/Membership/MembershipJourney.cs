@@ -16,6 +16,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
     private readonly ProcessCluster _cluster;
     private readonly bool _killsLeader;
+    private readonly Pace _pace;
     private readonly Action<string> _log;
     private readonly Dictionary<int, CountingClient> _counters = [];
     private readonly Queue<ServerUnderTest> _spares;
@@ -23,19 +24,19 @@ internal sealed class MembershipJourney : IAsyncDisposable
     /// <summary>The voters, oldest first.</summary>
     private readonly List<ServerUnderTest> _voters;
 
-    private MembershipJourney(int configured, bool killsLeader, Action<string> log)
+    private MembershipJourney(int configured, bool killsLeader, Pace pace, Action<string> log)
     {
         _cluster = new ProcessCluster(configured + JoiningServers, options: new() { Configured = configured }) { HasFailed = true };
-        (_killsLeader, _log) = (killsLeader, log);
+        (_killsLeader, _pace, _log) = (killsLeader, pace, log);
         (_voters, _spares) = ([.. _cluster.Servers.Take(configured)], new(_cluster.Servers.Skip(configured)));
     }
 
     /// <param name="killsLeader">Whether the leader is killed in each change. If not, no request at a server that stays may fail.</param>
     /// <param name="release">A release's build. If given, three of its servers are first upgraded, and then reduced to one.</param>
     /// <param name="log">Receives the progress.</param>
-    public static async Task RunAsync(bool killsLeader, string? release, Action<string> log)
+    public static async Task RunAsync(bool killsLeader, string? release, Pace pace, Action<string> log)
     {
-        await using var journey = new MembershipJourney(release is null ? 1 : 3, killsLeader, log);
+        await using var journey = new MembershipJourney(release is null ? 1 : 3, killsLeader, pace, log);
         log($"The logs of the servers are in {journey._cluster.Folder}");
         await journey.RunAsync(release);
         journey._cluster.HasFailed = false;
@@ -58,6 +59,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
         await WaitUntilReadyAsync();
         await using var workload = new RegisterWorkload(_cluster.Servers.Endpoints(), "journey", clients: 4, seed: 1);
+        workload.ThinkTime *= _pace.PauseFactor;
         if (release is not null)
             await UpgradeAsync(workload);
         await SettleAsync();
@@ -164,7 +166,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
         var expected = _voters.Select(static voter => (voter.Id, RosterRole.Voter));
         await _cluster.WaitForAsync(listing => listing.Members.Select(static member => (member.Id, member.Role)).SequenceEqual(expected));
         foreach (var voter in _voters.Where(voter => !_counters.ContainsKey(voter.Id)))
-            _counters.Add(voter.Id, new CountingClient(voter));
+            _counters.Add(voter.Id, new CountingClient(voter, _pace));
         var targets = _voters.Select(voter => _counters[voter.Id]).ToDictionary(c => c, static c => c.Acknowledged + IncrementsPerStep);
         await Wait.UntilAsync(() => targets.All(static pair => pair.Key.Acknowledged >= pair.Value), "all count", FaultCluster.Timeout);
     }

@@ -25,7 +25,7 @@ internal sealed class ClusterClients : IAsyncDisposable
     private readonly LockWorkload _locks;
     private readonly List<CountingClient> _counters = [];
 
-    private ClusterClients(SlotTable slots, ConnectionMultiplexer multiplexer)
+    private ClusterClients(SlotTable slots, ConnectionMultiplexer multiplexer, Pace pace)
     {
         (_slots, _multiplexer) = (slots, multiplexer);
         var connect = ClusterClient.ForEachRank(slots);
@@ -34,16 +34,18 @@ internal sealed class ClusterClients : IAsyncDisposable
         // Both kinds of clients share one history, so that each must see the writes of the other.
         _registers = new RegisterWorkload(
             timeout => [.. connect(timeout).SelectMany(own => new[] { own, library })], "journey", clients: 4, seed: 1);
+        _registers.ThinkTime *= pace.PauseFactor;
         _locks = new LockWorkload(connect, "journey", clients: 2, seed: 1);
+        var interval = CounterInterval * pace.PauseFactor;
         for (var range = 0; range < CounterRanges; range++)
         {
-            _counters.Add(new(KeyIn(range, "counter"), new ClusterClient(slots, range, CountingClient.Timeout), CounterInterval));
-            _counters.Add(new(KeyIn(range, "library-counter"), library, CounterInterval));
+            _counters.Add(new(KeyIn(range, "counter"), new ClusterClient(slots, range, CountingClient.Timeout), interval));
+            _counters.Add(new(KeyIn(range, "library-counter"), library, interval));
         }
     }
 
     /// <param name="first">The only shard so far, in cluster mode.</param>
-    public static async Task<ClusterClients> StartAsync(ProcessShard first)
+    public static async Task<ClusterClients> StartAsync(ProcessShard first, Pace pace)
     {
         var options = ConfigurationOptions.Parse(first.Addresses);
 
@@ -53,7 +55,7 @@ internal sealed class ClusterClients : IAsyncDisposable
         (options.AbortOnConnectFail, options.ConnectTimeout) = (false, (int)ShardJourney.Timeout.TotalMilliseconds);
         var multiplexer = await ConnectionMultiplexer.ConnectAsync(options);
         Assert.Contains(multiplexer.GetServers(), static server => server.ServerType == ServerType.Cluster);
-        return new ClusterClients(first.ReadSlots(), multiplexer);
+        return new ClusterClients(first.ReadSlots(), multiplexer, pace);
     }
 
     /// <summary>Waits until every counter has advanced, which shows that both kinds of clients have found all shards.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.RespClient;
 using AkkaKv.Verification.Load;
 
@@ -13,6 +14,8 @@ internal sealed record ShardJourneyOptions(int Keys)
 
     /// <summary>Whether leaders are also killed while slots change their owner, and all keys are compared after each step.</summary>
     public bool IsThorough { get; init; }
+
+    public Pace Pace { get; init; } = Pace.Full;
 
     /// <summary>A program with its arguments that runs alongside; see <see cref="CompanionCommand"/>. Empty for none.</summary>
     public string[] Companion { get; init; } = [];
@@ -57,7 +60,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         // The other shards start before the clients, whose load would slow them down.
         await Task.WhenAll(StartEmptyAsync(second), StartEmptyAsync(third), PrepareAsync(first));
         var firstSlots = first.ReadSlots();
-        await using var clients = await ClusterClients.StartAsync(first);
+        await using var clients = await ClusterClients.StartAsync(first, options.Pace);
         await using var search = new SearchingClient(first);
         using var companion = options.Companion is [] ? null : new CompanionCommand(options.Companion, first.Servers);
 
