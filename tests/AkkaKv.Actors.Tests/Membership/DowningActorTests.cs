@@ -1,6 +1,7 @@
 using Akka.Cluster;
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
-using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
+using static AkkaKv.Actors.Tests.Clustering.BareCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
@@ -26,7 +27,7 @@ public sealed class DowningActorTests
     [Fact]
     public async Task Unreachable_member_is_downed_only_after_uninterrupted_silence()
     {
-        await using var servers = new MembershipCluster();
+        await using var servers = new BareCluster(3);
         var (polls, isSilent) = (0, false);
         var first = servers.Start(0, () =>
         {

@@ -3,7 +3,7 @@ using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
-using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
+using static AkkaKv.Actors.Tests.Clustering.BareCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
@@ -40,14 +40,14 @@ public sealed class JoinActorTests
     [Fact]
     public async Task Cluster_forms_at_the_standby_leader_while_the_first_server_is_down()
     {
-        await using var servers = new MembershipCluster();
+        await using var servers = new BareCluster(3);
         var follower = servers.Start(1, () => StatusOf(1) with { Leader = new ReplicaId(2) });
         var leader = servers.Start(2, () => StatusOf(2) with { Leader = new ReplicaId(2) });
 
         follower.ActorOf(JoinActor.Props(SetupOf(follower)));
         leader.ActorOf(JoinActor.Props(SetupOf(leader)));
 
-        await BareCluster.AllUpAsync(follower, leader);
+        await AllUpAsync(follower, leader);
         Assert.Equal(servers.Addresses[2], Cluster.Get(follower).State.Members.Min(Member.AgeOrdering)!.Address);
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
-using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
+using AkkaKv.Actors.Tests.Clustering;
+using static AkkaKv.Actors.Tests.Clustering.BareCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
@@ -9,7 +10,7 @@ public sealed class LeaveActorTests
     [Fact]
     public async Task Shutdown_does_not_wait_for_a_member_that_has_died()
     {
-        await using var servers = new MembershipCluster();
+        await using var servers = new BareCluster(3);
         var leaving = servers.Start(0, hocon: "akka.coordinated-shutdown.phases.cluster-exiting.timeout = 1h");
         var dead = servers.Start(1);
         await JoinAsync(leaving, dead);

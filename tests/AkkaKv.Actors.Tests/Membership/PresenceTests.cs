@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
-using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
+using static AkkaKv.Actors.Tests.Clustering.BareCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
@@ -32,7 +32,7 @@ public sealed class PresenceTests
     [Fact]
     public async Task Member_of_the_smaller_of_two_clusters_downs_itself()
     {
-        await using var servers = new MembershipCluster();
+        await using var servers = new BareCluster(3);
         ActorSystem[] systems = [servers.Start(0), servers.Start(1), servers.Start(2)];
         await Task.WhenAll(JoinAsync(systems[0]), JoinAsync(systems[1], systems[2]));
         var shutdown = CoordinatedShutdown.Get(systems[0]);
@@ -42,7 +42,7 @@ public sealed class PresenceTests
 
         await systems[0].WhenTerminated.WaitAsync(Wait.Timeout);
         Assert.IsType<CoordinatedShutdown.ClusterDowningReason>(shutdown.ShutdownReason);
-        await BareCluster.AllUpAsync(systems[1], systems[2]);
+        await AllUpAsync(systems[1], systems[2]);
     }
 
     private static Instant At(int second) => default(Instant) + TimeSpan.FromSeconds(second);
