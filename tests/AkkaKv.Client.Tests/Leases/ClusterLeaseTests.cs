@@ -58,9 +58,10 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
     [InlineData(false)]
     public async Task Singleton_and_shards_move_to_the_side_that_acquires_the_lease(bool isEmbedded)
     {
+        // A downed node may terminate before it has released its leases, so they must expire within the test.
         var lease = isEmbedded
             ? new() { HeartbeatTimeout = TimeSpan.FromSeconds(8), OperationTimeout = Wait.Timeout }
-            : separate.LeaseOptions();
+            : separate.LeaseOptions(heartbeatSeconds: 30);
         var stores = EmbeddedServers.ClusterOptionsFor(_folder);
         if (isEmbedded)
             _embedded.AddRange(stores.Select(options => new KeyValueStore(options)));
