@@ -66,7 +66,7 @@ public class BlockingCommandTests : GatewayTestBase
     public void Later_client_does_not_overtake_during_an_in_flight_push()
     {
         var lateClient = Fixture.Connect();
-        for (var round = 0; round < 20; round++)
+        for (var round = 0; round < (UsesTls ? LongRun.Count(2, 20) : 20); round++)
         {
             var waiter = SendAndBlock("BLPOP l 0");
             _other.Send("EVAL \"for i = 1, 2e6 do end return redis.call('RPUSH', KEYS[1], 'a')\" 1 l\r\n");

@@ -24,21 +24,21 @@ public class MaxValueSizeTests : TransportTestBase
     [Fact]
     public void Small_pipeline_with_large_replies_is_executed_in_several_submissions()
     {
-        const int Times = 300;
+        var times = UsesTls ? LongRun.Count(48, 300) : 300;
         using var fixture = Open();
         var client = fixture.Connect();
         var value = new string('v', 1024 * 1024);
         Assert.Equal("OK", client.Do("SET", "k", value));
         Assert.Equal("0", client.Do("APPEND", "n", ""));
 
-        client.Send(string.Concat(Enumerable.Repeat("GETEX k PERSIST\r\nINCR count\r\n", Times)));
-        for (var i = 1; i <= Times; i++)
+        client.Send(string.Concat(Enumerable.Repeat("GETEX k PERSIST\r\nINCR count\r\n", times)));
+        for (var i = 1; i <= times; i++)
         {
             Assert.Equal(value.Length, client.Read().ToString().Length);
             Assert.Equal(i.ToString(CultureInfo.InvariantCulture), client.Read().ToString());
         }
 
         lock (fixture.Replica.Submissions)
-            Assert.InRange(fixture.Replica.Submissions.Count, Times / 16, Times);
+            Assert.InRange(fixture.Replica.Submissions.Count, times / 16, times);
     }
 }

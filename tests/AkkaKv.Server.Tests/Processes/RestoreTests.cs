@@ -70,7 +70,8 @@ public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
     {
         await StartAsync(servers: 1, "max-memory = 16MiB");
         var keys = 0;
-        while (Send(0, "SET", $"key{keys}", new string('x', 20_000)) == "OK")
+        using var client = _cluster[1].Connect();
+        while (client.Do("SET", $"key{keys}", new string('x', 20_000)) == "OK")
             keys++;
         var file = Backup();
         Assert.Equal($"{240 * 1024}", Send(0, "STAGE", "BEGIN", "1", "REPLACE"));
