@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Hosting;
 using AkkaKv.Core;
@@ -10,6 +11,7 @@ namespace AkkaKv.Testing;
 
 /// <summary>Numbered applications in this process that each embed a server, and a directory for their data.</summary>
 /// <param name="configureApplication">Configures each application, before its server is added.</param>
+[SuppressMessage("Performance", "CA1852", Justification = "Only some of the projects that compile this file have subclasses.")]
 internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder>? configureApplication = null) : IAsyncDisposable
 {
     public const string SystemName = "shop";
