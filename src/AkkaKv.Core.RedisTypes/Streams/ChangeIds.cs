@@ -24,15 +24,27 @@ internal readonly struct ChangeIds(KeyValueState state)
     /// <summary>Returns a command's number within its entry from the second part of an id.</summary>
     public static ulong NumberIn(ulong idPart) => idPart % TagUnit;
 
-    /// <summary>Returns the id of a position. The number <see cref="ulong.MaxValue"/> needs no tag: no reader is given it.</summary>
-    public StreamId ToId(StreamId position) =>
-        _isTagged && position.Number < TagUnit ? new StreamId(position.Time, (_ownTag * TagUnit) + position.Number) : position;
+    /// <summary>
+    /// Returns the highest id with an entry's index, for a request that the server repeats itself. No reader sees it, so it needs no tag.
+    /// </summary>
+    public static StreamId UpperBoundOf(LogIndex entry) => new((ulong)entry.Value, ulong.MaxValue);
 
-    /// <summary>Returns the position of a bound of a range.</summary>
-    public StreamId ToPosition(StreamId id) =>
-        id.Number / TagUnit == _ownTag ? new StreamId(id.Time, id.Number % TagUnit)
-        : id.Number == (_ownTag * TagUnit) - 1 && id.Time > 0 ? new StreamId(id.Time - 1, ulong.MaxValue) // Just before a first command.
-        : id;
+    /// <summary>Returns the id that readers see for a position.</summary>
+    public StreamId ToId(CommandPosition position) => WithTag(new StreamId((ulong)position.Index.Value, (ulong)position.Number));
+
+    /// <summary>Adds this cluster's tag to an id that needs one.</summary>
+    public StreamId WithTag(StreamId id) => _isTagged && id.Number < TagUnit ? new StreamId(id.Time, (_ownTag * TagUnit) + id.Number) : id;
+
+    /// <summary>Returns the position of a bound of a range. Every number that no command can have means the end of its entry.</summary>
+    public CommandPosition ToPosition(StreamId id)
+    {
+        var index = new LogIndex((long)Math.Min(id.Time, long.MaxValue));
+        var number = id.Number / TagUnit == _ownTag ? NumberIn(id.Number) : id.Number;
+
+        // A bound may be one less than a reader's id: that of an entry's first command, or that of an entry's end.
+        if (id.Number == (_ownTag * TagUnit) - 1 && id.Time > 0) return CommandPosition.EndOf(index.Previous);
+        return number >= CommandPosition.EndOfEntry - 1 ? CommandPosition.EndOf(index) : new CommandPosition(index, (int)number);
+    }
 
     /// <summary>
     /// Returns true if the id from which a reader wants to continue was given to it by another cluster. A log index alone is no such id,

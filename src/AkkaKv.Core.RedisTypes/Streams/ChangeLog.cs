@@ -14,7 +14,7 @@ namespace AkkaKv.Core.RedisTypes.Streams;
 /// id is the log index and the command's number within that log entry, so ids are the same on every server (see <see cref="ChangeIds"/>).
 /// docs/changes.md describes the fields.
 /// </summary>
-/// <remarks>May be used on any thread that is allowed to read files.</remarks>
+/// <remarks>An instance serves one read, on any thread that is allowed to read files.</remarks>
 /// <param name="state">This server's state.</param>
 /// <param name="log">This server's log.</param>
 /// <param name="replyBytesMax">The reply size limit. A change that would exceed it is written without its request.</param>
@@ -35,9 +35,6 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     /// <summary>The number of log bytes scanned before a search yields to other clients.</summary>
     private const int ScanBytesMax = 16 * 1024 * 1024;
 
-    /// <inheritdoc cref="CommandPosition.EndOfEntry"/>
-    private const ulong EndOfEntry = CommandPosition.EndOfEntry;
-
     private readonly OperationReader _reader = new() { MayAllocate = allowance.Fits };
     private readonly OperationReader _queuedReader = new() { MayAllocate = allowance.Fits };
     private readonly ChangeWriter _writer = new(replyBytesMax);
@@ -45,7 +42,15 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     private readonly ChangeIds _ids = new(state);
 
     /// <summary>Where this read ends. It is taken once, because entries are applied meanwhile.</summary>
-    private readonly StreamId _lastChange = LastChangeOf(state);
+    private readonly CommandPosition _lastChange = LastChangeOf(state);
+
+    // The requested changes are those after the first position, up to and including the second.
+    private CommandPosition _after;
+    private CommandPosition _last;
+    private long _countMax;
+
+    /// <summary>The last entry that has been searched to its end; null if there is none.</summary>
+    private LogIndex? _searched;
     private long _bytes;
 
     /// <summary>Returns true if the request reads the change log. It must then run on a thread that may read files.</summary>
@@ -55,7 +60,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
 
     /// <summary>Returns an id that follows all changes applied so far.</summary>
     internal static byte[] EndOf(KeyValueState state) =>
-        new StreamId((ulong)state.AppliedIndex.Value, ulong.MaxValue).Format(stackalloc byte[StreamId.TextMax]).ToArray();
+        ChangeIds.UpperBoundOf(state.AppliedIndex).Format(stackalloc byte[StreamId.TextMax]).ToArray();
 
     /// <summary>Returns true if a reader with this id has nothing to receive yet, neither a change nor an error.</summary>
     internal static bool IsUpToDate(ReadOnlySpan<byte> id, KeyValueState state)
@@ -69,33 +74,32 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     /// <param name="after">The exclusive lower bound.</param>
     /// <param name="last">The inclusive upper bound.</param>
     /// <param name="countMax">The maximum number of changes.</param>
-    /// <param name="seen">The id up to which all changes have been collected.</param>
     /// <returns>The error reply, or null on success.</returns>
-    internal string? Find(ReadOnlySpan<byte> start, StreamId after, StreamId last, long countMax, out StreamId seen)
+    internal string? Find(ReadOnlySpan<byte> start, StreamId after, StreamId last, long countMax)
     {
-        seen = after;
         if (_ids.IsForeign(start)) return ForeignIdError;
-        var error = FindPositions(_ids.ToPosition(after), _ids.ToPosition(last), countMax, out var position);
-        seen = _ids.ToId(position == _ids.ToPosition(after) ? after : position);
-        return error;
+        _after = _ids.ToPosition(after);
+        _last = _ids.ToPosition(last);
+        _countMax = countMax;
+        return _after >= _lastChange ? null : Search();
     }
 
-    /// <summary>Returns the first id that follows another.</summary>
-    internal StreamId Next(StreamId id) => _ids.ToId(id.Next);
+    /// <summary>Returns the exclusive lower bound with which a read that has found nothing is continued.</summary>
+    /// <param name="after">The bound that was passed to <see cref="Find"/>.</param>
+    internal StreamId ResumeAfter(StreamId after) => _searched is { } entry ? ChangeIds.UpperBoundOf(entry) : _ids.WithTag(after);
 
-    private string? FindPositions(StreamId after, StreamId last, long countMax, out StreamId seen)
+    /// <summary>Like <see cref="ResumeAfter"/>, but returns an inclusive bound.</summary>
+    internal StreamId ResumeAt(StreamId after) => _ids.WithTag(ResumeAfter(after).Next);
+
+    private string? Search()
     {
-        (seen, IsAtEnd) = (after, true);
-
-        // XRANGE passes the id before its start. If it starts at the end of an entry, that entry need not be retained.
-        if (after.Number == EndOfEntry - 1) after = after.Next;
-        if (after >= _lastChange) return null;
-        var end = new LogIndex((long)Math.Min(last.Time, _lastChange.Time));
-        if (FirstToRead(after) is not { } next) return CompactedError();
+        var end = LogIndex.Min(_last.Index, _lastChange.Index);
+        if (FirstToRead() is not { } next) return CompactedError();
 
         // A reader that blocks with the id 0 needs a position, or it would not notice a later gap.
-        if (next > end) seen = new StreamId((ulong)next.Previous.Value, ulong.MaxValue);
-        for (var scannedBytes = 0L; next <= end && !IsEnough(countMax);)
+        if (next > end) _searched = next.Previous;
+        var scannedBytes = 0L;
+        while (next <= end && !IsEnough)
         {
             if (scannedBytes >= ScanBytesMax)
             {
@@ -109,15 +113,15 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
             if (entries.Count == 0) return IsRetained(next) ? RetryLater() : _found.Count > 0 ? null : CompactedError();
             foreach (var entry in entries)
             {
-                if (entry.Index > end || IsEnough(countMax)) break;
+                if (entry.Index > end || IsEnough) break;
                 if (!state.Outcomes.TryFind(entry.Position, out var noOps)) return RetryLater(); // The entry is being replaced.
-                if (!TryCollect(entry, noOps, after, last, countMax)) return _found.Count > 0 ? null : UploadError(entry.Index);
-                if (!IsEnough(countMax)) seen = new StreamId((ulong)entry.Index.Value, ulong.MaxValue);
+                if (!TryCollect(entry, noOps)) return _found.Count > 0 ? null : UploadError(entry.Index);
+                if (!IsEnough) _searched = entry.Index;
                 scannedBytes += entry.EncodedLength;
                 next = entry.Index.Next;
             }
 
-            // Only a change keeps its entry.
+            // Entries without a collected change are no longer referenced, so their memory is available again.
             if (_found.Count == found) allowance.UsedBytes = usedBytes;
         }
 
@@ -142,11 +146,15 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     internal StreamId LastId => _ids.ToId(_lastChange);
 
     /// <summary>The id just before the most recent change, or <see cref="LastId"/> if that is the end of an entry.</summary>
-    internal StreamId BeforeLastId => _ids.ToId(_lastChange.Number == EndOfEntry ? _lastChange : _lastChange.Previous);
+    internal StreamId BeforeLastId =>
+        _lastChange.IsEndOfEntry ? LastId
+        : _lastChange.Number == 0 ? ChangeIds.UpperBoundOf(_lastChange.Index.Previous)
+        : LastId.Previous;
 
     /// <summary>The id at which the retained log begins.</summary>
-    internal StreamId FirstId =>
-        _ids.ToId(new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0));
+    internal StreamId FirstId => _ids.ToId(new CommandPosition(FirstRetained, 0));
+
+    private LogIndex FirstRetained => LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First);
 
     /// <summary>Writes the collected changes.</summary>
     internal void WriteTo(ReplyWriter reply)
@@ -155,12 +163,12 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
         foreach (var found in _found)
         {
             reply.Array(2);
-            reply.WriteId(_ids.ToId(found.Id));
+            reply.WriteId(_ids.ToId(found.Position));
             _writer.Write(reply, found.Command.Span, found.Timestamp);
         }
     }
 
-    private bool IsEnough(long countMax) => _found.Count >= countMax || _bytes >= ReplyBytesTarget || allowance.IsExceeded;
+    private bool IsEnough => _found.Count >= _countMax || _bytes >= ReplyBytesTarget || allowance.IsExceeded;
 
     /// <summary>Returns true if the entry has not been compacted. An entry can be applied shortly before it reaches the disk.</summary>
     private bool IsRetained(LogIndex index) => log.First is not { } first || index >= first;
@@ -172,14 +180,13 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     }
 
     /// <summary>Returns the index of the log entry to read next, or null if it is no longer retained.</summary>
-    private LogIndex? FirstToRead(StreamId after)
+    private LogIndex? FirstToRead()
     {
-        var outcomes = state.Outcomes;
-        var first = LogIndex.Max(log.First ?? state.AppliedIndex.Next, outcomes.First);
-        var index = new LogIndex((long)Math.Min(after.Time, long.MaxValue));
-        var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, EndOfEntry))).Next;
+        var first = FirstRetained;
+        var index = _after.Index;
+        var afterPause = state.Outcomes.UnchangedUpTo(_after).Next;
         if (afterPause > index && first <= afterPause) return afterPause;
-        if (after == StreamId.Zero || (first <= index.Next && after.Number >= EndOfEntry)) return LogIndex.Max(first, index.Next);
+        if (_after == default || (first <= index.Next && _after.IsEndOfEntry)) return LogIndex.Max(first, index.Next);
         return first <= index ? index : null;
     }
 
@@ -195,25 +202,25 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     /// Returns the position of the most recent change, or the end of the entry of a later restore or slot move. In a new store it is the
     /// end of entry 0, and not 0-0, because that id means "the oldest retained change", and so hides a gap.
     /// </summary>
-    private static StreamId LastChangeOf(KeyValueState state) =>
-        state.Outcomes.Last is var last && last == default ? new(0, EndOfEntry) : new((ulong)last.Index.Value, (ulong)last.Number);
+    private static CommandPosition LastChangeOf(KeyValueState state) =>
+        state.Outcomes.Last is var last && last == default ? CommandPosition.EndOf(LogIndex.Zero) : last;
 
     /// <summary>Collects the changes of one entry. Returns false at an uploaded command that cannot be reassembled.</summary>
-    private bool TryCollect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
+    private bool TryCollect(Entry entry, ReadOnlySpan<CommandRange> noOps)
     {
         if (entry.Kind == EntryKind.Barrier) return true;
         var payload = KeyValueState.RequestsOf(entry);
         var remaining = payload.Span;
         var number = 0;
-        while (!remaining.IsEmpty && !IsEnough(countMax))
+        while (!remaining.IsEmpty && !IsEnough)
         {
             Invariant.Holds(RequestCodec.TryRead(ref remaining, out var request));
             var commands = request.Commands;
-            while (!commands.IsEmpty && !IsEnough(countMax))
+            while (!commands.IsEmpty && !IsEnough)
             {
-                var upload = CollectNext(entry, payload, ref commands, ref number, ref noOps, after, last, countMax);
+                var upload = CollectNext(entry, payload, ref commands, ref number, ref noOps);
                 if (upload is not { } manifest) continue;
-                if (IsEnough(countMax) || !HasChange(entry.Index, new CommandRange(number, number + manifest.Commands), noOps, after, last))
+                if (IsEnough || !HasChange(entry.Index, new CommandRange(number, number + manifest.Commands), noOps))
                 {
                     number += manifest.Commands;
                     continue;
@@ -222,7 +229,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
                 if (LoggedUpload.Read(log, allowance, request.SessionId, manifest, entry.Index) is not { } uploaded)
                     return allowance.IsExceeded;
                 ReadOnlySpan<byte> command = uploaded;
-                CollectNext(entry, uploaded, ref command, ref number, ref noOps, after, last, countMax);
+                CollectNext(entry, uploaded, ref command, ref number, ref noOps);
             }
         }
 
@@ -230,46 +237,46 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     }
 
     /// <summary>Returns true if one of the commands changed data and has an id in the requested range.</summary>
-    private static bool HasChange(LogIndex index, CommandRange commands, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last)
+    private bool HasChange(LogIndex index, CommandRange commands, ReadOnlySpan<CommandRange> noOps)
     {
-        var requested = after.Time < (ulong)index.Value ? 0 : (long)Math.Min(after.Number, EndOfEntry) + 1;
+        var requested = _after.Index < index ? 0 : _after.Number + 1L;
         var first = Math.Max(commands.Begin, requested);
         foreach (var range in noOps)
             if (range.Begin <= first && first < range.End) first = range.End;
-        return first < commands.End && new StreamId((ulong)index.Value, (ulong)first) <= last;
+        return first < commands.End && new CommandPosition(index, (int)first) <= _last;
     }
 
     /// <summary>Collects the first command, and those that it has queued. Returns the manifest if it commits an upload.</summary>
     private UploadManifest? CollectNext(
         Entry entry, ReadOnlyMemory<byte> payload, scoped ref ReadOnlySpan<byte> commands, ref int number,
-        scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
+        scoped ref ReadOnlySpan<CommandRange> noOps)
     {
         var begin = commands;
         Invariant.Holds(_reader.TryRead(ref commands, out var command) || allowance.IsExceeded);
         if (allowance.IsExceeded) return null;
-        Collect(entry, payload, command, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
+        Collect(entry, payload, command, begin[..^commands.Length], ref number, ref noOps);
         if (command.Operation is UploadCommit) return UploadCommit.ManifestOf(command.Arguments);
         if (command.Operation.InnerNumbersOf(command.Arguments) == 0) return null;
         for (var queued = command.Operation.InnerCommandsOf(command.Arguments, _queuedReader); queued.MoveNext();)
-            Collect(entry, payload, queued.Current, queued.Encoded, ref number, ref noOps, after, last, countMax);
+            Collect(entry, payload, queued.Current, queued.Encoded, ref number, ref noOps);
         return null;
     }
 
     private void Collect(
         Entry entry, ReadOnlyMemory<byte> payload, scoped in OperationFrame decoded, scoped ReadOnlySpan<byte> command, ref int number,
-        scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
+        scoped ref ReadOnlySpan<CommandRange> noOps)
     {
-        var id = new StreamId((ulong)entry.Index.Value, (ulong)number++);
+        var position = new CommandPosition(entry.Index, number++);
         while (!noOps.IsEmpty && noOps[0].End < number) noOps = noOps[1..];
         var isNoOp = !noOps.IsEmpty && noOps[0].Begin < number;
-        if (isNoOp || id <= after || id > last || IsEnough(countMax)) return;
+        if (isNoOp || position <= _after || position > _last || IsEnough) return;
         if (!allowance.TryUse(_writer.MemoryOf(decoded, command.Length))) return;
         var offset = (int)Unsafe.ByteOffset(ref MemoryMarshal.GetReference(payload.Span), ref MemoryMarshal.GetReference(command));
-        _found.Add(new ChangeRecord(id, entry.Timestamp, payload.Slice(offset, command.Length)));
+        _found.Add(new ChangeRecord(position, entry.Timestamp, payload.Slice(offset, command.Length)));
         _bytes += command.Length;
     }
 
-    private readonly record struct ChangeRecord(StreamId Id, long Timestamp, ReadOnlyMemory<byte> Command);
+    private readonly record struct ChangeRecord(CommandPosition Position, long Timestamp, ReadOnlyMemory<byte> Command);
 }
 
 /// <summary>A command that reads the change log when its first key is <see cref="ChangeLogKey.Name"/>.</summary>

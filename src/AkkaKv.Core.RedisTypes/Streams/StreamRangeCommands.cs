@@ -14,10 +14,10 @@ internal sealed class XRange()
         IdRange.Read(arguments[2], arguments[3], out var range);
         var countMax = arguments.Count > 4 && RespNumber.TryParse(arguments[arguments.Count - 1], out var count) ? count : long.MaxValue;
         var after = range.First == StreamId.Zero ? range.First : range.First.Previous;
-        if (log.Find(arguments[2], after, range.Last, countMax, out after) is { } error) reply.Error(error);
+        if (log.Find(arguments[2], after, range.Last, countMax) is { } error) reply.Error(error);
         else log.WriteTo(reply);
         if (log.IsAtEnd) return null;
-        return OwnedArguments.CopyReplacing(arguments, 2, log.Next(after).Format(stackalloc byte[StreamId.TextMax]));
+        return OwnedArguments.CopyReplacing(arguments, 2, log.ResumeAt(after).Format(stackalloc byte[StreamId.TextMax]));
     }
 }
 

@@ -74,8 +74,7 @@ internal sealed class XRead() : Operation(
     {
         var options = StreamReadOptions.Of(arguments, isGroupRead: false);
         if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.BeforeLastId;
-        var error =
-            options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(arguments[^1], after, StreamId.Max, options.Count, out after);
+        var error = options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(arguments[^1], after, StreamId.Max, options.Count);
         if (error is not null)
         {
             reply.Error(error);
@@ -85,7 +84,7 @@ internal sealed class XRead() : Operation(
         if (log.Count == 0)
         {
             reply.NullArray();
-            return With(arguments, after.Format(stackalloc byte[StreamId.TextMax]));
+            return With(arguments, log.ResumeAfter(after).Format(stackalloc byte[StreamId.TextMax]));
         }
 
         reply.Table(1);

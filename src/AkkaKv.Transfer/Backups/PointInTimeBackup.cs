@@ -2,7 +2,6 @@ using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Transfer;
@@ -55,7 +54,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
         if (next?.Index.Value == end.Index)
         {
-            var last = new ChangeIds(state).ToId(new StreamId((ulong)end.Index, (ulong)state.Outcomes.Last.Number));
+            var last = new ChangeIds(state).ToId(state.Outcomes.Last with { Index = next.Index });
             output.WriteLine(
                 $"The change {until} is excluded too: its entry has later changes, up to {last}, and is "
                 + $"applied as a whole. --until {end.Index} includes all of them.");

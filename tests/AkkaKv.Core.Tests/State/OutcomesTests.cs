@@ -121,7 +121,9 @@ public sealed class OutcomesTests
     public void Reader_that_found_nothing_after_the_id_0_notices_a_later_gap()
     {
         var disk = new ListLog([_log.NextEntry(default)]);
-        Assert.Null(disk.OpenChanges(_log.State).Find("0"u8, StreamId.Zero, StreamId.Max, 1, out var seen));
+        var changes = disk.OpenChanges(_log.State);
+        Assert.Null(changes.Find("0"u8, StreamId.Zero, StreamId.Max, 1));
+        var seen = changes.ResumeAfter(StreamId.Zero);
 
         _log.State.Outcomes.Cut();
         _log.Do("SET", "moved", "1");

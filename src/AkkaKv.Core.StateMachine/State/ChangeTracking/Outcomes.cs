@@ -64,7 +64,7 @@ internal sealed class Outcomes : IWriteObserver
     public LogIndex UnchangedUpTo(CommandPosition seen)
     {
         lock (_lock)
-            return _pauses.FindLast(pause => (pause.Before.Index, pause.Before.Number).CompareTo((seen.Index, seen.Number)) <= 0).End;
+            return _pauses.FindLast(pause => pause.Before <= seen).End;
     }
 
     /// <summary>Starts the next command.</summary>
@@ -210,15 +210,6 @@ internal sealed class Outcomes : IWriteObserver
     }
 
     internal readonly record struct OutcomeSavepoint(int Next, int LastChange, bool HasChanged);
-}
-
-/// <summary>Identifies a command in the log.</summary>
-/// <param name="Index">The index of its entry.</param>
-/// <param name="Number">Its number within the entry.</param>
-internal readonly record struct CommandPosition(LogIndex Index, int Number)
-{
-    /// <summary>The number that stands for the position after all commands of an entry. Snapshots store it.</summary>
-    public const int EndOfEntry = int.MaxValue;
 }
 
 /// <summary>A range of consecutive commands of one entry.</summary>

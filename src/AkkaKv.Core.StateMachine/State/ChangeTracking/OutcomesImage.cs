@@ -17,7 +17,7 @@ internal sealed record OutcomesImage(
 
     /// <summary>Returns the outcomes of a log about which nothing is known up to an entry.</summary>
     public static OutcomesImage After(LogPosition position) =>
-        new(position.Index.Next, new CommandPosition(position.Index, CommandPosition.EndOfEntry), [position], []);
+        new(position.Index.Next, CommandPosition.EndOf(position.Index), [position], []);
 
     public void WriteTo(IBufferWriter<byte> output)
     {
