@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core;
@@ -56,7 +57,13 @@ internal enum ReplyStatus : byte
 /// True if the request took much work to apply. The session's next request then yields to those of other clients.
 /// </param>
 internal readonly record struct ClientReply(
-    ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool WasExpensive = false);
+    ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool WasExpensive = false)
+{
+    /// <summary>The reply to a request that was logged, but none of whose commands has run. The client must submit it again.</summary>
+    public static ClientReply NotStarted => new(ReplyStatus.Committed, Results: default);
+
+    public bool IsNotStarted => Status == ReplyStatus.Committed && RequestResults.ProgressOf(Results.Span) == RequestProgress.NotStarted;
+}
 
 /// <summary>Receives the reply to a write request.</summary>
 internal interface IClientReplySink

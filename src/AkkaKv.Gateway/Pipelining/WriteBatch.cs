@@ -137,7 +137,7 @@ internal sealed class WriteBatch(
             // During a shortage a script may still delete.
             var valueBytesMax = shortage is null || LockReserve.FitsReserve(operation, arguments, view.State)
                 ? settings.ValueBytesMax
-                : shortage.ScriptLimitAt(features);
+                : LoggedValueLimit.During(shortage, features).Encoded;
             scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
             HasScripts = true;
         }

@@ -66,7 +66,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
                 ? await ReadAsync(actors.Replica, request, cancellation).ConfigureAwait(false)
                 : await WriteAsync(actors.Replica, request, cancellation).ConfigureAwait(false);
         }
-        while (reply is { Status: ReplyStatus.SlotPaused } or { Status: ReplyStatus.Committed, Results.IsEmpty: true }); // Not executed.
+        while (reply.Status == ReplyStatus.SlotPaused || reply.IsNotStarted);
 
         if (reply.Status != ReplyStatus.Committed)
             throw ExceptionFor(reply.Status, view);

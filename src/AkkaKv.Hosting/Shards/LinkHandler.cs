@@ -36,7 +36,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
             var reply = await SendToReplicaAsync(command).ConfigureAwait(false);
 
             // The command was deferred, because the budget of its entry was exhausted.
-            if (reply is { Status: ReplyStatus.Committed, Results.IsEmpty: true }) continue;
+            if (reply.IsNotStarted) continue;
             return reply.Status switch
             {
                 ReplyStatus.Committed => Result(reply.Results.Span),

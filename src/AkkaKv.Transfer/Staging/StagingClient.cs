@@ -56,7 +56,7 @@ internal sealed class StagingClient : IDisposable
         _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
         object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
         var chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
-        _chunkBytes = Shortage.OfScript(chunkBytes) is null ? chunkBytes : ChunkBytesAfterShortage;
+        _chunkBytes = new LoggedValueLimit(chunkBytes).Bytes ?? ChunkBytesAfterShortage;
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = Send(ShortTimeout, "SHARD", "STATE");

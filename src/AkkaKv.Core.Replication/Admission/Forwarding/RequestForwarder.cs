@@ -117,7 +117,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         (request, wasTurnedAway) = (null, false);
         while (request is null && _unexecuted.TryDequeue(out var next))
         {
-            if (_pending.IsFull) Complete(next.Sequence, new ClientReply(ReplyStatus.Committed, default)); // The client resubmits it.
+            if (_pending.IsFull) Complete(next.Sequence, ClientReply.NotStarted); // The client resubmits it.
             else (request, wasTurnedAway) = (Take(next.Sequence)?.Request, next.WasTurnedAway);
         }
 
@@ -219,15 +219,16 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             return;
         }
 
-        var isTooLarge = results.Span.EndsWith(LargeCommand.Mark);
-        if (!isTooLarge) LargeCommands.OnOtherWrite();
+        var progress = RequestResults.ProgressOf(results.Span);
+        if (progress != RequestProgress.StoppedAtLargeCommand) LargeCommands.OnOtherWrite();
         if (sessionId != _session) return;
         switch (outcome)
         {
-            case RequestOutcome.Executed or RequestOutcome.Repeated when isTooLarge:
+            case RequestOutcome.Executed or RequestOutcome.Repeated when progress == RequestProgress.StoppedAtLargeCommand:
                 OnTooLarge(sequence, results[..^1]);
                 break;
-            case RequestOutcome.Executed or RequestOutcome.Repeated when results.IsEmpty && _pending[sequence] is { Request.Count: > 0 }:
+            case RequestOutcome.Executed or RequestOutcome.Repeated
+                when progress == RequestProgress.NotStarted && _pending[sequence] is { Request.Count: > 0 }:
                 _unexecuted.Enqueue((sequence, WasTurnedAway: false));
                 break;
             case RequestOutcome.WaitsForEviction:
@@ -355,7 +356,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     {
         if (sequence == -_proposal) _proposing = false;
         if (sequence != sessionNonce || _session != 0) return;
-        if (!results.IsEmpty && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened; // Empty if deferred.
+        var hasReply = RequestResults.ProgressOf(results.Span) == RequestProgress.Replied;
+        if (hasReply && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened;
         ResendAll();
     }
 

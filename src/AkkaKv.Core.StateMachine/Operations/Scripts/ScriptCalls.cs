@@ -165,10 +165,9 @@ internal sealed class ScriptCalls
         if (Slots.Check(command, arguments) is { } foreign) return foreign;
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
 
-        var shortage = Shortage.OfScript(Context.ValueBytesMax);
-        if (shortage?.Refuses(operation) == true) return shortage.ScriptError;
+        if (Context.ValueLimit.Shortage is { } shortage && shortage.Refuses(operation)) return shortage.ScriptError;
         if (Context.Apply is { IsFull: true } && Shortage.Memory.Refuses(operation)) return Shortage.Memory.ScriptError;
-        var valueBytesMax = shortage is null ? Context.ValueBytesMax : Limits.ValueBytesMax;
+        var valueBytesMax = Context.ValueLimit.Bytes ?? Limits.ValueBytesMax;
         return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
     }
 

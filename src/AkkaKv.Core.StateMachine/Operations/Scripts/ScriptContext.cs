@@ -29,8 +29,7 @@ internal sealed class ScriptContext
     /// <summary>The database that the script has selected.</summary>
     public int Database { get; set; }
 
-    /// <summary>The origin's value size limit; 0 if the origin is out of memory or disk space.</summary>
-    public int ValueBytesMax { get; private set; }
+    public LoggedValueLimit ValueLimit { get; private set; }
 
     /// <summary>See <see cref="Execution.MayWriteAnyKey"/>.</summary>
     public bool MayWriteAnyKey { get; private set; }
@@ -62,7 +61,7 @@ internal sealed class ScriptContext
         ClusterFeatures = x.State!.Features;
         Random = new DeterministicRandom(x.RandomSeed);
         Database = x.Database;
-        ValueBytesMax = x.ValueBytesMax;
+        ValueLimit = new LoggedValueLimit(x.ValueBytesMax);
         MayWriteAnyKey = x.MayWriteAnyKey;
         Caller = x.Caller;
         Observer = x.Observer;
