@@ -269,12 +269,11 @@ public sealed partial class KeyValueState
     /// <returns>True if there is more to do.</returns>
     internal bool Compact()
     {
-        var reclaimer = _databases.Reclaimer;
-        reclaimer.Reclaim();
+        _databases.Reclaimer.Reclaim();
         if (!_databases.IsSparse) return false;
-        if (reclaimer.Rules.AnnouncesMoves) BeginWrite();
+        BeginWrite();
         var budget = CompactSlabs();
-        if (reclaimer.Rules.AnnouncesMoves) Volatile.Write(ref _sequence, _sequence + 1);
+        Volatile.Write(ref _sequence, _sequence + 1);
         return budget <= 0 && _databases.IsSparse;
     }
 

@@ -72,14 +72,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>Creates the empty state that precedes the first entry.</summary>
     /// <param name="cluster">The key of the hash function, which is the same on all servers.</param>
     public KeyValueState(ClusterId cluster)
-        : this(cluster, ReuseRules.Default)
-    {
-    }
-
-    internal KeyValueState(ClusterId cluster, ReuseRules rules)
     {
         Cluster = cluster;
-        _databases = new Databases(cluster, rules);
+        _databases = new Databases(cluster);
         Parts = new StateParts(_databases);
         _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, Parts));
         Reads = new KeyReads(this);

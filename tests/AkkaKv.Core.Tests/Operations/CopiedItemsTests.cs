@@ -49,7 +49,7 @@ public sealed class CopiedItemsTests
     [Fact]
     public void Removing_a_small_collection_in_a_scope_has_the_same_charge_for_its_view_and_its_copy()
     {
-        var databases = new Databases(TestLog.Cluster, ReuseRules.Default);
+        var databases = new Databases(TestLog.Cluster);
         var header = new CollectionHeader("k"u8.ToArray(), new HashType(), new LogIndex(1), Item.NoExpiry, 1, 0);
         databases.First.TryRestore(header, default(HashValue).Put("field"u8, new byte[1_000]).Elements, null);
 

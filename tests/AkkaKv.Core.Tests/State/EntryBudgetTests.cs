@@ -78,7 +78,7 @@ public sealed class EntryBudgetTests
     [Fact]
     public void Visited_elements_are_charged_in_addition_to_written_bytes()
     {
-        var databases = new Databases(TestLog.Cluster, ReuseRules.Default);
+        var databases = new Databases(TestLog.Cluster);
         var context = new ApplyContext(databases, new SessionTable(), new StateParts(databases)) { Index = new LogIndex(1) };
         var x = new Execution(context, RecordedReplies.NewWriter());
         x.Budget.ChargeElements(1000);

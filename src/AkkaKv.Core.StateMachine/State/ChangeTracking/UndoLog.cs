@@ -105,7 +105,6 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
         if (_runs is not [.., var last] || last.Keyspace != keyspace || last.Heap != heap) AddRun(keyspace, heap, undo: null);
         if (item is not null) _created[item.Location] = new Created(_changes.Count, sharedBytes);
         _changes.Add(new Change(old?.Location.Address ?? default, address));
-        if (old is not null && !reclaimer.Rules.KeepsBlocksForRollback) reclaimer.Retire(heap, old);
         AllocatedBytes += !_chargesAll ? LegacyChangeBytes : item is null ? ChangeBytes : ChangeBytes + CreatedBytes;
     }
 
@@ -131,7 +130,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
         IsRecording = --_depth > 0;
         if (IsRecording) return;
         AllocatedBytes = 0;
-        if (reclaimer.Rules.KeepsBlocksForRollback) RetireOldItems();
+        RetireOldItems();
         _changes.Truncate(0);
         _runs.Clear();
         _created.Clear();

@@ -26,8 +26,8 @@ internal sealed class Databases
     /// <summary>The databases that exist, usually one or two. Every write request sums their memory. Replaced, never modified.</summary>
     private volatile Keyspace[] _created = [];
 
-    public Databases(ClusterId cluster, ReuseRules rules)
-        : this(new KeyHash(cluster), new OpenViews(), new TreeWriter(), new BlockReclaimer(rules))
+    public Databases(ClusterId cluster)
+        : this(new KeyHash(cluster), new OpenViews(), new TreeWriter(), new BlockReclaimer())
     {
     }
 
@@ -150,7 +150,7 @@ internal sealed class Databases
     }
 
     /// <summary>Creates an empty table for one of these databases.</summary>
-    public KeyTable CreateTable() => new(_hash, Reclaimer.Rules);
+    public KeyTable CreateTable() => new(_hash);
 
     /// <summary>Moves about this many bytes of records into holes, and returns the rest of the budget.</summary>
     public long Compact(long budget)

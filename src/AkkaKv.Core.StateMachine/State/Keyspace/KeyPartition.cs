@@ -207,7 +207,6 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
 
     private void CountChange()
     {
-        if (!heap.Rules.CountsChanges) return;
         Volatile.Write(ref _changes, _changes + 1);
         Volatile.WriteBarrier(); // The reuse of the block must not be reordered before the increment.
     }

@@ -52,14 +52,14 @@ internal sealed class KeyTable
     private long _count;
     private int _used;
 
-    public KeyTable(KeyHash hash, ReuseRules rules)
+    public KeyTable(KeyHash hash)
     {
-        (_hash, Heap) = (hash, new SlabHeap(rules));
+        _hash = hash;
         Expiries = new ExpiryIndex(Heap);
         LargeKeys = new LargeKeys(this);
     }
 
-    public SlabHeap Heap { get; }
+    public SlabHeap Heap { get; } = new();
 
     public ExpiryIndex Expiries { get; }
 
@@ -233,7 +233,7 @@ internal sealed class KeyTable
 
     private void Preserve(ulong hash, BlockAddress old, BlockAddress replacement)
     {
-        if (_views.Count == 0 || !Heap.Rules.CopiesForViews) return;
+        if (_views.Count == 0) return;
         var anyClosed = false;
         foreach (var view in _views) anyClosed |= !view.Preserve(NumberOf(hash), hash, old, replacement);
         if (anyClosed) _views.RemoveAll(static view => view.IsClosed);

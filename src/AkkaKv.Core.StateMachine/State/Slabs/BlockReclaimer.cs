@@ -6,7 +6,7 @@ namespace AkkaKv.Core.State;
 /// <see cref="BlockHold"/> that may read it is closed. Other readers detect the reuse (<see cref="KeyPartition"/>), and views get a copy
 /// (<see cref="TableView"/>).
 /// </summary>
-internal sealed class BlockReclaimer(ReuseRules rules)
+internal sealed class BlockReclaimer
 {
     private const int RetainedCapacity = 1024;
 
@@ -27,8 +27,6 @@ internal sealed class BlockReclaimer(ReuseRules rules)
     /// <summary>The memory of the blocks of all holds.</summary>
     private long _heldBytes;
 
-    public ReuseRules Rules => rules;
-
     /// <summary>The bytes of the records that have been freed since the owner has last reset this.</summary>
     public long FreedBytes { get; set; }
 
@@ -47,7 +45,7 @@ internal sealed class BlockReclaimer(ReuseRules rules)
         {
             _holds.Add((hold, []));
             Volatile.Write(ref _heldUpTo, Math.Max(_heldUpTo, applied.Value));
-            _hasHolds = Rules.RespectsHolds;
+            _hasHolds = true;
         }
 
         // Pairs with the increment of the sequence counter: either the writer sees the hold, or the reader sees the changed counter.
@@ -59,11 +57,7 @@ internal sealed class BlockReclaimer(ReuseRules rules)
     public bool IsHeld(Item item) => _hasHolds && !item.Location.Address.IsObject && item.Version.Value <= Volatile.Read(ref _heldUpTo);
 
     /// <summary>Takes the block of an item that is no longer in its table.</summary>
-    public void Retire(SlabHeap heap, Item item)
-    {
-        if (Rules.KeepsBlocksForCommand) _retired.Add(new RetiredBlock(heap, item.Location.Address, IsHeld(item)));
-        else heap.Free(item.Location.Address);
-    }
+    public void Retire(SlabHeap heap, Item item) => _retired.Add(new RetiredBlock(heap, item.Location.Address, IsHeld(item)));
 
     /// <summary>Frees the blocks that nothing needs any more. Called between commands, including those of a script.</summary>
     public void Reclaim()

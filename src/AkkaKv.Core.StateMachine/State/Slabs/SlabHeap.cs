@@ -11,7 +11,7 @@ namespace AkkaKv.Core.State;
 /// There is one writer. The members in the "Readers" section accept an outdated address from any thread, and then return nothing or another
 /// item. <see cref="KeyPartition"/> detects that.
 /// </remarks>
-internal sealed class SlabHeap(ReuseRules rules)
+internal sealed class SlabHeap
 {
     /// <summary>Moving a record costs as much as copying this many further bytes, because of its cache misses.</summary>
     private const int MoveOverheadBytes = 512;
@@ -34,8 +34,6 @@ internal sealed class SlabHeap(ReuseRules rules)
     private readonly List<SizeClass> _sparse = [];
 
     private long _unusedSlabBytes;
-
-    public ReuseRules Rules => rules;
 
     /// <summary>The size of the slabs of all records, in bytes.</summary>
     public long SlabBytes => _classes.Sum(static sizeClass => sizeClass?.CapacityBytes ?? 0);
@@ -192,7 +190,7 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// </summary>
     private long Compact(SizeClass sizeClass, KeyTable table, long budget, bool hasHolds)
     {
-        var detachedFrom = hasHolds && rules.DetachesHeldSlabs ? int.MaxValue : 0;
+        var detachedFrom = hasHolds ? int.MaxValue : 0;
         RecordItem? view = null;
         while (budget > 0 && sizeClass.TryFindBlockToMove(out var index))
         {
