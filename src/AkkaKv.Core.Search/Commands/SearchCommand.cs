@@ -40,7 +40,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
         var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
             && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
-            && indexes.Ledger.TryPay(budget, x.Budget.IsLarge, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
+            && indexes.Ledger.TryPay(budget, x.Budget.IsLarge);
         var others = x.Log.Databases.Memory.At(x.Features) + indexes.Ledger.BytesBeside(listed.Index);
         var bytesMax = entry.BytesMaxBeside(others, x.Log.Allowance.CommandBytes);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);

@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 /// <param name="files">Null to save no graphs.</param>
 /// <param name="heap">Counts the <see cref="TreeGraph.SurplusBytes"/>, as old versions.</param>
-internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable heap) : ILocalCache
+internal sealed class GraphCache(GraphThresholds thresholds, IGraphFiles? files, HeapTable heap) : ILocalCache
 {
     private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
 
@@ -40,7 +40,7 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable
     public bool IsEmpty => _all.Count == 0 && _saved?.IsEmpty != false;
 
     /// <summary>Returns true if a state may have a tree that needs a graph.</summary>
-    public bool HasWorkIn(KeyValueState state) => GraphSource.AllOf(state).Any(source => !(source.Tree?.Count <= rules.ScannedMax));
+    public bool HasWorkIn(KeyValueState state) => GraphSource.AllOf(state).Any(source => !(source.Tree?.Count <= thresholds.ScannedMax));
 
     public TreeGraph? Find(IndexField field) => _graphs.GetValueOrDefault(field);
 
@@ -126,8 +126,8 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable
         if (source.Tree is not { } tree) return known;
 
         // A tree that a replay has only begun to fill would not be recognized as that of its saved graph.
-        if (tree.Count <= rules.ScannedMax || (known is null && state.IsReplaying)) return null;
+        if (tree.Count <= thresholds.ScannedMax || (known is null && state.IsReplaying)) return null;
         if (known is not null && known.Space.Equals(source.Space) && known.TryFollow(tree)) return known;
-        return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _saved);
+        return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, thresholds, _saved);
     }
 }

@@ -21,7 +21,7 @@ internal readonly record struct ElementRange(long Index, long Count)
 /// For any thread.
 /// </summary>
 /// <param name="pending">The ranges that the graph may lack, in ascending order.</param>
-internal sealed class GraphVersion(HnswGraph graph, Tree tree, IReadOnlyList<ElementRange> pending)
+internal class GraphVersion(HnswGraph graph, Tree tree, IReadOnlyList<ElementRange> pending)
 {
     private long _next;
     private long _pendingCount = pending.Sum(static range => range.Count);
@@ -34,6 +34,11 @@ internal sealed class GraphVersion(HnswGraph graph, Tree tree, IReadOnlyList<Ele
 
     /// <summary>The ranges that the graph may lack now, however late they are enumerated.</summary>
     public IEnumerable<ElementRange> Pending => PendingCount == 0 ? [] : PendingFrom(Volatile.Read(ref _next));
+
+    /// <summary>
+    /// Rule R35: a candidate counts only as the query's own version of the tree has it, because it may have been changed or removed.
+    /// </summary>
+    public virtual TreeCursor Verify(in TreeCursor candidate, Tree queried) => queried.Find(candidate.Key);
 
     /// <summary>Records that the first pending element is in the graph.</summary>
     public void OnAdded(long index)

@@ -67,7 +67,7 @@ internal sealed class HnswGraph(IVectorSpace space, KeyHash hash)
     public long FreeIdBytes => (long)FreeIdBytesEach * _free.Count;
 
     /// <summary>Estimates the memory of a graph. The result is part of the replicated state.</summary>
-    public static long BytesOf(IVectorSpace space, long elements) => elements <= GraphRules.ScannedElementsMax
+    public static long BytesOf(IVectorSpace space, long elements) => elements <= GraphThresholds.ScannedElementsMax
         ? 0
         : elements * (NodeBytes + (2 * sizeof(int) * Math.Clamp(space.Links, LinksMin, LinksMax)));
 

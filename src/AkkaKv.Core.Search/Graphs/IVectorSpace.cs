@@ -41,5 +41,5 @@ internal interface IVectorCollection : ICacheableCollection
 {
     IVectorSpace Space { get; }
 
-    long ICacheableCollection.UncachedElementsMax => GraphRules.ScannedElementsMax;
+    long ICacheableCollection.UncachedElementsMax => GraphThresholds.ScannedElementsMax;
 }

@@ -22,9 +22,9 @@ internal sealed class NeighbourSearch
 
     private const int ResultBytes = 96;
 
+    private readonly GraphVersion _version;
     private readonly Tree _tree;
     private readonly NeighbourQuery _query;
-    private readonly GraphRules _rules;
     private readonly WorkBudget _budget;
     private readonly SortedSet<Neighbour> _best = [];
 
@@ -34,8 +34,8 @@ internal sealed class NeighbourSearch
     /// <summary>An element that is further away is no result.</summary>
     private double _bound;
 
-    private NeighbourSearch(Tree tree, NeighbourQuery query, GraphRules rules, WorkBudget budget) =>
-        (_tree, _query, _rules, _budget, _bound) = (tree, query, rules, budget, query.Radius ?? double.PositiveInfinity);
+    private NeighbourSearch(GraphVersion version, Tree tree, NeighbourQuery query, WorkBudget budget) =>
+        (_version, _tree, _query, _budget, _bound) = (version, tree, query, budget, query.Radius ?? double.PositiveInfinity);
 
     /// <summary>
     /// Returns the results, the nearest first. Returns null if the caller should scan instead: if that is about as fast, or if the graph
@@ -44,17 +44,17 @@ internal sealed class NeighbourSearch
     public static List<Neighbour>? Run(TreeGraph? graph, Tree tree, NeighbourQuery query, WorkBudget budget)
     {
         var (all, passing) = (tree.Count, query.Passing ?? tree.Count);
-        if (graph?.Version is not { } version || passing <= graph.Rules.ScannedMax || query.Count == 0) return null;
+        if (graph?.Version is not { } version || passing <= graph.Thresholds.ScannedMax || query.Count == 0) return null;
         var breadth = Math.Max(query.Breadth, query.Radius is null ? query.Count : 0);
         var visits = Math.Max(VisitsMin, passing / VisitsDivisor);
         var isWorthIt = (double)VisitsPerResult * breadth * all / passing <= visits
-            && version.PendingCount <= Math.Max(passing / 2, GraphRules.ScannedElementsMax);
+            && version.PendingCount <= Math.Max(passing / 2, GraphThresholds.ScannedElementsMax);
         if (!isWorthIt || !version.Graph.Space.Equals(query.Space) || !SharesPages(tree, version.Tree)) return null;
 
         // An element that is added during the search may escape it, so it must count as pending.
-        var (search, pending) = (new NeighbourSearch(tree, query, graph.Rules, budget), version.Pending);
-        if (!search.TrySearch(version.Graph, (int)breadth, visits)) return null;
-        search.ScanPending(version.Tree, pending);
+        var (search, pending) = (new NeighbourSearch(version, tree, query, budget), version.Pending);
+        if (!search.TrySearch((int)breadth, visits)) return null;
+        search.ScanPending(pending);
         search.ScanNewer(version.Tree);
 
         // A pass that has begun meanwhile may have removed elements that this version of the tree still has.
@@ -63,12 +63,14 @@ internal sealed class NeighbourSearch
     }
 
     /// <summary>Returns false if the trees seem to differ so much that comparing them would take longer than a scan.</summary>
-    private static bool SharesPages(Tree tree, Tree other) => tree.Root == other.Root || tree.Count <= GraphRules.ScannedElementsMax
+    private static bool SharesPages(Tree tree, Tree other) =>
+        tree.Root == other.Root || tree.Count <= GraphThresholds.ScannedElementsMax
         || TreeGraph.Sample(tree).Count(element => other.Find(element.Key).CurrentPage == element.CurrentPage) >= TreeGraph.Samples / 2;
 
     /// <summary>Widens the search until enough of its candidates are results. Returns false if it gives up.</summary>
-    private bool TrySearch(HnswGraph graph, int breadth, long visits)
+    private bool TrySearch(int breadth, long visits)
     {
+        var graph = _version.Graph;
         var radius = _query.Radius * (1 + _query.Epsilon) ?? double.NegativeInfinity;
         var search = new BeamSearch(graph, _query.Vector, _budget) { VisitsLeft = visits };
         if (search.DescendTo(layer: 0, UpperBreadth) is not { } start) return false;
@@ -98,12 +100,12 @@ internal sealed class NeighbourSearch
             OfferIfPresent(other.Element);
     }
 
-    private void ScanPending(Tree tree, IEnumerable<ElementRange> pending)
+    private void ScanPending(IEnumerable<ElementRange> pending)
     {
-        foreach (var range in _rules.ScansPending ? pending : [])
+        foreach (var range in pending)
         {
             if (!ChargeForScan(range)) return;
-            var cursor = tree.At(range.Index);
+            var cursor = _version.Tree.At(range.Index);
             for (var left = range.Count; left > 0; left--, cursor.MoveNext())
                 if (DistanceOf(cursor.Value) <= _bound) OfferIfPresent(cursor);
         }
@@ -111,7 +113,7 @@ internal sealed class NeighbourSearch
 
     private void ScanNewer(Tree old)
     {
-        if (old.Root == _tree.Root || !_rules.ScansNewer) return;
+        if (old.Root == _tree.Root) return;
         foreach (var gap in TreeDiff.FindGaps(old, _tree))
         {
             if (!ChargeForScan(new ElementRange(gap.Index, gap.Count))) return;
@@ -126,8 +128,7 @@ internal sealed class NeighbourSearch
     /// <summary>Offers what the query's version of the tree has under the key of an element of another version.</summary>
     private void OfferIfPresent(in TreeCursor other)
     {
-        if (!_rules.VerifiesCandidates) Offer(other);
-        else if (_budget.Visit(IndexReader.SeekCost) && _tree.Find(other.Key) is { IsFound: true } element) Offer(element);
+        if (_budget.Visit(IndexReader.SeekCost) && _version.Verify(other, _tree) is { IsFound: true } element) Offer(element);
     }
 
     /// <summary>An element may be offered repeatedly.</summary>

@@ -50,13 +50,13 @@ internal sealed class TreeGraph
     private (long Written, long Work) _sincePassBegan;
     private long _unsaved;
 
-    public TreeGraph(HnswGraph empty, Tree tree, GraphRules rules, SavedGraphs? saved)
+    public TreeGraph(HnswGraph empty, Tree tree, GraphThresholds thresholds, SavedGraphs? saved)
     {
-        (_graph, _latest, Rules, _saved) = (empty, tree, rules, saved);
+        (_graph, _latest, Thresholds, _saved) = (empty, tree, thresholds, saved);
         (_pass, _followed) = (Open(tree), tree);
     }
 
-    public GraphRules Rules { get; }
+    public GraphThresholds Thresholds { get; }
 
     public IVectorSpace Space => _graph.Space;
 
@@ -67,7 +67,7 @@ internal sealed class TreeGraph
     /// True if writers should wait. They may add half as many vectors as the pass does, so that each pass is shorter than the one before,
     /// until the lag is small.
     /// </summary>
-    public bool HoldsWrites => _sincePassBegan.Written > Rules.LagMax + (_sincePassBegan.Work / (2 * GraphWork.Insertion));
+    public bool HoldsWrites => _sincePassBegan.Written > Thresholds.LagMax + (_sincePassBegan.Work / (2 * GraphWork.Insertion));
 
     /// <summary>About the number of elements that a query scans.</summary>
     public long Lag => (_version?.PendingCount ?? _latest.Count) + _sincePassBegan.Written;
@@ -212,7 +212,7 @@ internal sealed class TreeGraph
     {
         if (_graph.TryAttach(vector)) return GraphWork.Lookup;
         GraphLinker.Connect(_graph, _graph.Add(vector));
-        if (++_unsaved >= Math.Max(Rules.UnsavedMin, _graph.Count / UnsavedDivisor)) Save();
+        if (++_unsaved >= Math.Max(Thresholds.UnsavedMin, _graph.Count / UnsavedDivisor)) Save();
         return GraphWork.Insertion;
     }
 

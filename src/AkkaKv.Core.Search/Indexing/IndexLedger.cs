@@ -109,14 +109,14 @@ internal sealed class IndexLedger(Databases databases)
 
     /// <summary>Charges a query for the time and memory of indexing the writes before it. Returns false if it cannot afford that.</summary>
     /// <param name="isLarge">True in a large command (rule R27).</param>
-    public bool TryPay(WorkBudget budget, bool isLarge, bool paysDebt)
+    public bool TryPay(WorkBudget budget, bool isLarge)
     {
         const int WeightPerByte = 4;
 
         // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
         var unpaid = _unpaid + LargeWrites.Measure(_entry, isLarge);
         var withheld = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
-        var due = Math.Max(0, unpaid + withheld) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
+        var due = Math.Max(0, unpaid + withheld) + (_hasPaidDebt ? 0 : Debt.Owed);
         if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;
         (_unpaid, _hasPaidDebt) = (Math.Min(unpaid, -withheld), true);
         ForgetWrites();

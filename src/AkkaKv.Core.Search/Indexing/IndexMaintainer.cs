@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Search;
 /// Decides when the indexes of one replica are updated and built (rule R34): within a budget at the end of each entry, in steps between
 /// entries, and completely before a query in the log. Used by the thread that applies entries, apart from the members that say otherwise.
 /// </summary>
-internal sealed class IndexMaintainer : DerivedState
+internal class IndexMaintainer : DerivedState
 {
     /// <summary>However large the heap, a query in the log waits for no more hidden documents than have this many bytes.</summary>
     private const long HiddenBytesMax = 32 * 1024 * 1024;
@@ -74,8 +74,6 @@ internal sealed class IndexMaintainer : DerivedState
     public IndexDebt Debt => Ledger.Debt;
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
-
-    public IndexRules Rules { get; set; } = IndexRules.Default;
 
     public IndexRoom Room
     {
@@ -233,13 +231,12 @@ internal sealed class IndexMaintainer : DerivedState
     /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
     /// <param name="countsAll">See <see cref="Core.Features.CountsWholeIndexes"/>.</param>
     /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
-    public bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
+    public virtual bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {
         if (Ledger.WasTooLarge(index)) return false;
         UpdateRoom();
-        if (!Rules.UsesLoggedCeiling) bytesMax = Room.All;
         Reading.Work = DocumentValues.WorkMax;
-        while ((Rules.PurgesForLog ? !index.IsCurrent : index.MustBuild) && !(index.OnlyGrows && Bytes() > bytesMax))
+        while (!IsReadyForLog(index) && !(index.OnlyGrows && Bytes() > bytesMax))
         {
             var slice = SliceWork;
             if (index.HasHidden) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Purge(ref work));
@@ -275,15 +272,17 @@ internal sealed class IndexMaintainer : DerivedState
     }
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
-    public void OnChanging(LiveIndex index, Item? old, Item? item)
+    public virtual void OnChanging(LiveIndex index, Item? old, Item? item)
     {
-        if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
         if (_usage.WorkingBytes > Workspace.BytesMax && !index.OnlyGrows && LacksRoom()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
         Recount(index, before);
         if (index.HasBacklog) Schedule(index);
     }
+
+    /// <summary>Rule R34: a query in the log waits for the purge too, because servers have different hidden documents left.</summary>
+    protected virtual bool IsReadyForLog(LiveIndex index) => index.IsCurrent;
 
     /// <summary>Lists an index for its backlog, or to be published.</summary>
     private void Schedule(LiveIndex index)
@@ -342,7 +341,7 @@ internal sealed class IndexMaintainer : DerivedState
                 Readers.Check();
             }
 
-            index.Publish(Rules);
+            index.Publish();
             index.IsScheduled = index.HasBacklog;
         }
 
@@ -359,7 +358,7 @@ internal sealed class IndexMaintainer : DerivedState
         {
             Work(index, ref work, static (LiveIndex one, ref long slice) => one.Purge(ref slice));
             Readers.Check();
-            if (work <= 0 || !index.HasHidden) index.Publish(Rules);
+            if (work <= 0 || !index.HasHidden) index.Publish();
         }
 
         return work < workMax;
@@ -377,7 +376,7 @@ internal sealed class IndexMaintainer : DerivedState
                 Work(index, ref work, static (LiveIndex one, ref long slice) => one.Build(ref slice));
             lacksMemory |= index.MustBuild && !Fits(index, room);
             if (index.HasBacklog) Schedule(index);
-            index.Publish(Rules);
+            index.Publish();
         }
 
         _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);

@@ -205,10 +205,9 @@ internal sealed class LiveIndex
     }
 
     /// <summary>Opens the index to queries outside the log, if it lacks nothing. Must not be called in the middle of an entry.</summary>
-    public void Publish(IndexRules rules)
+    public void Publish()
     {
-        var ignoresBacklog = !rules.PublishesOnlyCurrent || (!rules.AwaitsLongDocuments && _workspace.Reading.IsBlocking);
-        if ((MustBuild && !(ignoresBacklog && _isBuilt)) || _published is not null || IsDropped) return;
+        if (MustBuild || _published is not null || IsDropped) return;
         _published = new IndexVersion(Content.Clone(), Table);
         (_isBuilt, IsLost) = (true, false);
     }

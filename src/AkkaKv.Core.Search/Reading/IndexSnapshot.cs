@@ -13,7 +13,6 @@ internal sealed class IndexSnapshot : IDerivedView
 {
     private IndexVersion? _entered;
     private IndexContent? _contentInLog;
-    private bool _readsSuperseded;
 
     private IndexSnapshot(ListedIndex? listed, long expiryTime) => (Listed, ExpiryTime) = (listed, expiryTime);
 
@@ -49,12 +48,11 @@ internal sealed class IndexSnapshot : IDerivedView
         var isPublished = state.Indexes.Catalog.IsPublished;
         var listed = state.Indexes.Catalog.Find(name);
         var version = listed?.Index.Published is { } published && published.Ownership.TryEnterRead() ? published : null;
-        return new IndexSnapshot(listed, state.Indexes.Rules.HidesExpired ? state.ExpiryTime : 0)
+        return new IndexSnapshot(listed, state.ExpiryTime)
         {
             IsBehind = listed is null ? !isPublished : version is null,
             Shard = state.Shard,
             _entered = version,
-            _readsSuperseded = version is not null && state.Indexes.Rules.ReadsSuperseded,
         };
     }
 
@@ -74,9 +72,8 @@ internal sealed class IndexSnapshot : IDerivedView
         // The writer keeps a document, or releases the version, before it replaces the document, so the table must be read first.
         var current = Table.Find(key, Table.Hash(key), ItemAccess.Copy);
         Volatile.ReadBarrier();
-        return _readsSuperseded && Parts.Superseded is { IsEmpty: false } superseded && superseded.TryGetValue(key.ToArray(), out var old)
-            ? old.Document
-            : (CollectionItem)current!;
+        if (_entered is null || Parts.Superseded is not { IsEmpty: false } superseded) return (CollectionItem)current!;
+        return superseded.TryGetValue(key.ToArray(), out var old) ? old.Document : (CollectionItem)current!;
     }
 
     public void ThrowIfReleased()
@@ -87,6 +84,6 @@ internal sealed class IndexSnapshot : IDerivedView
     public void Dispose()
     {
         _entered?.Ownership.ExitRead();
-        (_entered, _readsSuperseded) = (null, false);
+        _entered = null;
     }
 }

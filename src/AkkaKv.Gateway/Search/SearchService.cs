@@ -17,7 +17,7 @@ internal sealed class SearchService
     {
         var files = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => log.Warning("{0}", problem)) : null;
         Cursors = new CursorTable(new TableCharge(memory, settings.LargeReadLimits.MemoryBytes / 4));
-        Graphs = new GraphCache(GraphRules.Default, files, settings.Heap);
+        Graphs = new GraphCache(GraphThresholds.Default, files, settings.Heap);
         Parts = new PartMemory(memory, settings.LargeReadLimits.MemoryBytes);
         _view = view;
         _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);

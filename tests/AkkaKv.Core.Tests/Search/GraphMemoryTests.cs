@@ -15,7 +15,7 @@ public sealed class GraphMemoryTests
     {
         Add(..Elements, shift: 0);
         var heap = _store.Fill(partBytes: 110_000);
-        var graphs = new GraphCache(GraphRules.Default, _disk, heap);
+        var graphs = new GraphCache(GraphThresholds.Default, _disk, heap);
         graphs.Refresh(_store.Log.State, now: 0);
         for (var step = 0; step < 1_000; step++) graphs.Step();
 
@@ -38,7 +38,7 @@ public sealed class GraphMemoryTests
     {
         Add(..Elements, shift: 0);
         var heap = _store.Use(new HeapTable(36 * 15_000, maxMemory: 0));
-        var graphs = new GraphCache(GraphRules.Default, files: null, heap);
+        var graphs = new GraphCache(GraphThresholds.Default, files: null, heap);
         CatchUp(graphs);
         var graph = graphs.Find(database: 0, "s"u8);
 

@@ -7,7 +7,7 @@ public sealed class GraphQueryTests
 {
     private const int Documents = 3000;
 
-    private readonly GraphCache _graphs = new(GraphRules.Default, files: null, new HeapTable());
+    private readonly GraphCache _graphs = new(GraphThresholds.Default, files: null, new HeapTable());
     private readonly SearchStore _store = new(
         "FT.CREATE i SCHEMA v VECTOR HNSW 8 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2 EF_CONSTRUCTION 20 odd TAG n NUMERIC");
 

@@ -152,10 +152,10 @@ public sealed class GraphTests
     public void Writers_are_held_while_they_outrun_the_graph()
     {
         Build(1100);
-        _fixture.Add(_fixture.Graph.Rules.LagMax);
+        _fixture.Add(_fixture.Graph.Thresholds.LagMax);
         _fixture.Graph.TryFollow(_fixture.Tree);
         _fixture.Graph.Step(1);
-        _fixture.Add(_fixture.Graph.Rules.LagMax + 50);
+        _fixture.Add(_fixture.Graph.Thresholds.LagMax + 50);
         _fixture.Graph.TryFollow(_fixture.Tree);
         Assert.True(_fixture.Graph.HoldsWrites);
 

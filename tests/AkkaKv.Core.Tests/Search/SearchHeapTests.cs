@@ -190,7 +190,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
 
         public MeasuredServer(bool isControl)
         {
-            (IsControl, Graphs) = (isControl, new GraphCache(new GraphRules { UnsavedMin = 100 }, _disk, _heap));
+            (IsControl, Graphs) = (isControl, new GraphCache(new GraphThresholds { UnsavedMin = 100 }, _disk, _heap));
             Store.Log.State.Budget = Store.Log.State.Budget with { WorkBytes = 1L << 40 };
             Store.Use(_heap);
         }

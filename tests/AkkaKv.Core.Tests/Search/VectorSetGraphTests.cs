@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Tests.Search;
 /// <summary>Tests VSIM on a set whose graph exists.</summary>
 public sealed class VectorSetGraphTests
 {
-    private readonly GraphCache _graphs = new(GraphRules.Default, files: null, new HeapTable());
+    private readonly GraphCache _graphs = new(GraphThresholds.Default, files: null, new HeapTable());
     private readonly SearchStore _store = new();
     private readonly Random _random = new(1);
 
@@ -30,9 +30,9 @@ public sealed class VectorSetGraphTests
     [Fact]
     public void Large_set_has_a_graph_under_whichever_key_it_is()
     {
-        Add(from: 0, GraphRules.ScannedElementsMax, "Q8");
+        Add(from: 0, GraphThresholds.ScannedElementsMax, "Q8");
         Assert.False(_graphs.HasWorkIn(_store.Log.State));
-        Add(GraphRules.ScannedElementsMax, count: 1, "Q8");
+        Add(GraphThresholds.ScannedElementsMax, count: 1, "Q8");
         _store.Do("COPY s copy DB 3");
         _store.Do("RENAME s renamed");
         _store.Log.Reload();
@@ -57,7 +57,7 @@ public sealed class VectorSetGraphTests
     public void Set_is_listed_while_it_is_large_although_it_is_written_in_place()
     {
         var keys = _store.Log.State.TableOf(0)!.CacheableKeys;
-        Add(from: 0, GraphRules.ScannedElementsMax, "BIN");
+        Add(from: 0, GraphThresholds.ScannedElementsMax, "BIN");
         for (var i = 0; i < 20; i++)
         {
             Add(from: 5000 + i, count: 1, "BIN");

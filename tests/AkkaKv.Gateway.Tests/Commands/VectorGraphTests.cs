@@ -43,7 +43,7 @@ public sealed class VectorGraphTests : IDisposable
         Create(client);
         Add(client, from: 0, count: 1100);
         gateway.Search.Graphs.Refresh(fixture.Replica.State, now: 0);
-        Add(client, from: 1100, GraphRules.Default.LagMax + 1);
+        Add(client, from: 1100, GraphThresholds.Default.LagMax + 1);
         gateway.Search.Graphs.Refresh(fixture.Replica.State, now: 0);
 
         client.Execute(["HSET", "other", "v", "b"], ["HSET", "v:2", "a", "b"], ["SET", "v:text", "v"], ["HGET", "v:1", "v"]);

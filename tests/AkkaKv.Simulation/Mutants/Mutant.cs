@@ -4,6 +4,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 using AkkaKv.Storage;
@@ -25,13 +26,17 @@ internal sealed record Mutant(string Name, string? Violation = null)
     /// <summary>Creates the rules for a replica or leader, given the cluster and the local time at which it starts.</summary>
     public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
 
-    /// <summary>The rules of the replicas' search indexes.</summary>
-    public IndexRules IndexRules { get; init; } = IndexRules.Default;
+    /// <summary>Creates what maintains the search indexes of a replica; null for the product's.</summary>
+    public Func<KeyValueState, MutantIndexes>? Indexes { get; init; }
+
+    /// <summary>Changes the index that a query outside the log has opened, just before the query runs.</summary>
+    public Action<IndexSnapshot>? BeforeQuery { get; init; }
 
     /// <summary>Whether the second query of a read-only transaction opens its index when it runs, instead of being pinned.</summary>
     public bool OpensSecondQueryLate { get; init; }
 
-    public GraphRules GraphRules { get; init; } = GraphRules.Default;
+    /// <summary>Returns what a query takes its graph to contain, given the truth and the query's own tree.</summary>
+    public Func<GraphVersion, Tree, GraphVersion>? MisreadGraph { get; init; }
 
     /// <summary>Wraps the disk that the storage layer uses.</summary>
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;

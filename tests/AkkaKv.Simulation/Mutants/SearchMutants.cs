@@ -1,4 +1,7 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Simulation.Search;
 using AkkaKv.Simulation.World;
 
@@ -8,36 +11,90 @@ namespace AkkaKv.Simulation.Mutants;
 internal static class SearchMutants
 {
     private const string WrongResult = "R34: wrong (count|keys|distance)";
+    private const string Divergence = "R18|R25";
 
     public static IReadOnlyList<Mutant> All { get; } =
     [
-        Of("a query ignores pending entries", "stale query", IndexRules.Default) with
+        Of("a query ignores pending entries", "stale query") with
         {
             Rules = static (_, _) => new MutantRules { ReadsIgnorePending = true },
         },
-        Of("an index misses a rollback", WrongResult, new() { FollowsRollbacks = false }),
-        Of("a query finds expired keys", WrongResult, new() { HidesExpired = false }),
-        Of("an index is published with a backlog", WrongResult, new() { PublishesOnlyCurrent = false }),
-        Of("an index is published without a long document", WrongResult, new() { AwaitsLongDocuments = false }),
-        Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
-        Of("a transaction's second query sees a later instant", WrongResult, IndexRules.Default) with
+        Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state) },
+        Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 11 },
+        Of("an index is published with a backlog") with
         {
-            OpensSecondQueryLate = true,
-            FirstSeed = 3,
+            Indexes = static state => new MutantIndexes.PublishesEarly(state, onlyAtLongDocument: false),
         },
-        Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
-        Of("a query in the log pays for its server's backlog", "R18|R25", new() { PaysLoggedDebt = false }),
-        Of("a query in the log pays for its server's hidden documents", "R18|R25", new() { PurgesForLog = false }),
-        Of("a query misses the vectors written since its graph's version", new() { ScansNewer = false }),
-        Of("a query misses the vectors that its graph has not reached", new() { ScansPending = false }),
-        Of("a query believes its graph", new() { VerifiesCandidates = false }),
+        Of("an index is published without a long document") with
+        {
+            Indexes = static state => new MutantIndexes.PublishesEarly(state, onlyAtLongDocument: true),
+            FirstSeed = 4,
+        },
+        Of("a running query reads current documents", "R34: wrong content") with { BeforeQuery = ForgetSupersededDocuments },
+        Of("a transaction's second query sees a later instant") with { OpensSecondQueryLate = true, FirstSeed = 3 },
+        Of("a query in the log goes by its server's heap", Divergence, SearchWorkload.SmallHeapBytes) with
+        {
+            Indexes = static state => new MutantIndexes.UsesOwnRoom(state),
+        },
+        Of("a query in the log pays for its server's backlog", Divergence) with
+        {
+            Indexes = static state => new MutantIndexes.ChargesOwnBacklog(state),
+        },
+        Of("a query in the log pays for its server's hidden documents", Divergence) with
+        {
+            Indexes = static state => new MutantIndexes.SkipsPurge(state),
+            FirstSeed = 17,
+        },
+        Of("a query misses the vectors written since its graph's version") with { MisreadGraph = IgnoreNewerVectors, FirstSeed = 5 },
+        Of("a query misses the vectors that its graph has not reached") with
+        {
+            MisreadGraph = static (version, _) => new(version.Graph, version.Tree, pending: []),
+            FirstSeed = 7,
+        },
+        Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 9 },
     ];
 
-    private static Mutant Of(string name, GraphRules rules) => Of(name, WrongResult, IndexRules.Default) with { GraphRules = rules };
-
-    private static Mutant Of(string name, string violation, IndexRules rules, long smallHeapBytes = 0) => new(name, violation)
+    /// <summary>Makes a shard's part of a query include the keys that have moved away, and are not deleted yet (rule S8).</summary>
+    public static void ForgetReleasedSlots(IndexSnapshot index)
     {
-        IndexRules = rules,
+        if (index.Shard is { } shard) ShardOf(index) = shard with { Leftover = SlotSet.Empty };
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_version")]
+    public static extern ref GraphVersion? VersionOf(TreeGraph graph);
+
+    private static Mutant Of(string name, string violation = WrongResult, long smallHeapBytes = 0) => new(name, violation)
+    {
         AdjustPlan = plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500, SmallHeapBytes = smallHeapBytes },
     };
+
+    /// <summary>Pretends that the graph follows the query's own tree, and lacks only the elements that it knows to be pending.</summary>
+    private static GraphVersion IgnoreNewerVectors(GraphVersion version, Tree queried)
+    {
+        var pending = version.Pending.SelectMany(range => range.In(version.Tree)).Select(element => queried.Find(element.Key))
+            .Where(static element => element.IsFound).Select(static element => new ElementRange(element.Index, Count: 1));
+        return new GraphVersion(version.Graph, queried, [.. pending]);
+    }
+
+    private static void ForgetSupersededDocuments(IndexSnapshot index)
+    {
+        if (VersionOf(index) is { Parts: { } parts } version) PartsOf(version) = parts with { Superseded = parts.Superseded.Clear() };
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<ExpiryTime>k__BackingField")]
+    private static extern ref long ExpiryTimeOf(IndexSnapshot index);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Shard>k__BackingField")]
+    private static extern ref ShardState? ShardOf(IndexSnapshot index);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_entered")]
+    private static extern ref IndexVersion? VersionOf(IndexSnapshot index);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_parts")]
+    private static extern ref VersionParts? PartsOf(IndexVersion version);
+
+    private sealed class UnverifiedGraph(GraphVersion version) : GraphVersion(version.Graph, version.Tree, [.. version.Pending])
+    {
+        public override TreeCursor Verify(in TreeCursor candidate, Tree queried) => candidate;
+    }
 }

@@ -6,6 +6,7 @@ using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Search;
@@ -114,9 +115,15 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     {
         using var reply = new ReplyWriter();
         var field = _query.IsNearest && !opened.Index!.IsReleased ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
-        var graph = field is null ? null : workload.Graphs.Of(Server).Find(field)?.Version;
-        workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
+        var graph = field is null ? null : workload.Graphs.Of(Server).Find(field);
+        var version = graph?.Version;
+        workload.Count(SearchEvent.QueryOfOtherGraph, version is not null && version.Tree != opened.Index!.Content![field!]);
+
+        Cluster.Mutant.BeforeQuery?.Invoke(opened.Index!);
+        var misread = version is null ? null : Cluster.Mutant.MisreadGraph?.Invoke(version, opened.Index!.Content![field!]);
+        if (misread is not null) SearchMutants.VersionOf(graph!) = misread;
         Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
+        if (misread is not null) SearchMutants.VersionOf(graph!) = version;
         return Parse(reply);
     }
 

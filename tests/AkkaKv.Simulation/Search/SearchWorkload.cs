@@ -1,6 +1,7 @@
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Search;
@@ -89,8 +90,8 @@ internal sealed class SearchWorkload
     public void BeforeReplicaStep(SimulatedServer server)
     {
         var (replica, pace) = (server.Replica!, Paces[(_firstPace + server.Id.Ordinal) % Paces.Length]);
-        var indexes = replica.State.Indexes;
-        (indexes.Pace, indexes.Rules) = (_random.Chance(0.1) ? pace with { StepWork = 10_000 } : pace, _cluster.Mutant.IndexRules);
+        if (_cluster.Mutant.Indexes is { } create) MutantIndexes.Install(replica.State, create);
+        replica.State.Indexes.Pace = _random.Chance(0.1) ? pace with { StepWork = 10_000 } : pace;
         Graphs.BeforeReplicaStep(server);
         ref var before = ref _before[server.Id.Ordinal];
         var isReplaced = before.Generation == server.Generation && before.State != replica.State && !replica.State.IsMetadataOnly;

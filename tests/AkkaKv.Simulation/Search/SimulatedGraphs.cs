@@ -19,7 +19,7 @@ internal sealed class SimulatedGraphs(SimulatedCluster cluster)
     {
         ref var known = ref _servers[server.Id.Ordinal];
         if (known.Graphs is null || known.Generation != server.Generation)
-            known = (server.Generation, new(cluster.Mutant.GraphRules with { ScannedMax = 0 }, files: null, new HeapTable()), 0);
+            known = (server.Generation, new(new GraphThresholds { ScannedMax = 0 }, files: null, new HeapTable()), 0);
         return known.Graphs!;
     }
 

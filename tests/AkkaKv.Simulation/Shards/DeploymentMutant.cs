@@ -3,7 +3,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -86,7 +85,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
         new("query counts released keys", "I21: a document is counted twice")
         {
-            InShards = Mutant.None with { IndexRules = IndexRules.Default with { HidesOtherSlots = false } },
+            InShards = Mutant.None with { BeforeQuery = SearchMutants.ForgetReleasedSlots },
             UsesSearch = true,
             FirstSeed = 2,
         },

@@ -115,7 +115,6 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
         void Open(KeyValueState state)
         {
             opened?.Dispose();
-            state.Indexes.Rules = deployment.Mutant.InShards.IndexRules;
             opened = ReadSet.Of(OperationTable.Get<FtPart>(), request.Arguments, state);
         }
 
@@ -123,6 +122,7 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
         {
             using var readSet = opened;
             var isAnswered = hasRun && !OperationTable.Get<FtPart>().MustWaitFor(opened!.Index!);
+            if (isAnswered) deployment.Mutant.InShards.BeforeQuery?.Invoke(opened!.Index!);
             onReply(isAnswered ? IndexReads.Run(request.Arguments, opened!) : null);
         });
     });

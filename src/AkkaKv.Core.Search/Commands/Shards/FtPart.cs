@@ -79,7 +79,7 @@ internal sealed class FtPart() : IndexRead(
         if (!slots.IsEmpty && command.MustWaitFor(index)) return indexes.LacksMemory && !listed.Index.IsBuilt ? MemoryError(x[1]) : Behind;
 
         // The keys of arriving slots are in the staging area, which has no index.
-        var hasOthers = indexes.Rules.HidesOtherSlots && !slots.Equals(shard.Owned.Union(shard.Leftover));
+        var hasOthers = !slots.Equals(shard.Owned.Union(shard.Leftover));
         var part = new PartWriter(budget) { Slots = hasOthers ? slots : null };
         part.Add(Encoding.ASCII.GetBytes(slots.ToString()));
         if (!slots.IsEmpty && command.WritePart(x, arguments, index, part) is { } error) return error;

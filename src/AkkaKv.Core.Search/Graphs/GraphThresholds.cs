@@ -1,15 +1,12 @@
 namespace AkkaKv.Core.Search;
 
-/// <summary>
-/// The sizes at which graphs are built and saved, and the rules that keep their lag from showing (rule R35). Tests use small sizes, and the
-/// simulation switches the rules off one at a time. The product always uses <see cref="Default"/>.
-/// </summary>
-internal sealed record GraphRules
+/// <summary>The sizes at which graphs are built and saved, and delay writers (rule R35). Tests use small ones.</summary>
+internal sealed record GraphThresholds
 {
     /// <summary>A scan of this many vectors is about as fast as a search of their graph, and exact.</summary>
     public const int ScannedElementsMax = 1000;
 
-    public static GraphRules Default { get; } = new();
+    public static GraphThresholds Default { get; } = new();
 
     /// <summary>Up to this many vectors get no graph.</summary>
     public int ScannedMax { get; init; } = ScannedElementsMax;
@@ -19,15 +16,6 @@ internal sealed record GraphRules
 
     /// <summary>A graph is not saved for fewer new nodes than this, which take a second or two to add again.</summary>
     public int UnsavedMin { get; init; } = 2000;
-
-    /// <summary>A query scans the elements that have been written since the graph's version of the tree.</summary>
-    public bool ScansNewer { get; init; } = true;
-
-    /// <summary>A query scans the elements of that version which the graph has not reached.</summary>
-    public bool ScansPending { get; init; } = true;
-
-    /// <summary>A query looks each candidate up in its own version of the tree.</summary>
-    public bool VerifiesCandidates { get; init; } = true;
 }
 
 /// <summary>The relative costs of the steps that change a graph.</summary>

@@ -1,0 +1,83 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Core;
+using AkkaKv.Core.Modules;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Simulation.Mutants;
+
+/// <summary>Maintains the search indexes of a replica with one part of rule R34 broken.</summary>
+internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(state.Context.Databases, new KeyHash(state.Cluster))
+{
+    private readonly UndoLog _undoLog = state.Context.Databases.UndoLog;
+
+    /// <summary>Replaces the maintainer of a state that has no index yet, so that the replacement itself breaks nothing.</summary>
+    public static void Install(KeyValueState state, Func<KeyValueState, MutantIndexes> create)
+    {
+        if (state.Derived is not MutantIndexes && state.TableOf(0)!.Observer is null) DerivedOf(state.Context.Databases) = create(state);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Derived>k__BackingField")]
+    private static extern ref DerivedState DerivedOf(Databases databases);
+
+    internal sealed class MissesRollbacks(KeyValueState state) : MutantIndexes(state)
+    {
+        public override void OnChanging(LiveIndex index, Item? old, Item? item)
+        {
+            var isRollingBack = DepthOf(_undoLog) > 0 && !_undoLog.IsRecording;
+            if (!isRollingBack) base.OnChanging(index, old, item);
+        }
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_depth")]
+        private static extern ref int DepthOf(UndoLog log);
+    }
+
+    /// <param name="onlyAtLongDocument">True to ignore a backlog only while a document waits to be read on another thread.</param>
+    internal sealed class PublishesEarly(KeyValueState state, bool onlyAtLongDocument) : MutantIndexes(state)
+    {
+        public override void EndEntry(bool mayBuild)
+        {
+            base.EndEntry(mayBuild);
+            PublishAll();
+        }
+
+        public override bool Step(bool mayBuild, bool isOffThread = false)
+        {
+            var hasWorked = base.Step(mayBuild, isOffThread);
+            PublishAll();
+            return hasWorked;
+        }
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_published")]
+        private static extern ref IndexVersion? PublishedOf(LiveIndex index);
+
+        private void PublishAll()
+        {
+            if (onlyAtLongDocument && !Reading.IsBlocking) return;
+            foreach (var (_, index, _) in Catalog.All)
+                if (index.IsBuilt) PublishedOf(index) ??= new IndexVersion(index.Content.Clone(), index.Table);
+        }
+    }
+
+    internal sealed class UsesOwnRoom(KeyValueState state) : MutantIndexes(state)
+    {
+        public override bool TryComplete(LiveIndex index, long bytesMax, bool countsAll) => base.TryComplete(index, Room.All, countsAll);
+    }
+
+    internal sealed class ChargesOwnBacklog(KeyValueState state) : MutantIndexes(state)
+    {
+        public override void BeginEntry(Entry entry, bool isOffThread)
+        {
+            base.BeginEntry(entry, isOffThread);
+            HasPaidDebt(Ledger) = !HasBacklog;
+        }
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_hasPaidDebt")]
+        private static extern ref bool HasPaidDebt(IndexLedger ledger);
+    }
+
+    internal sealed class SkipsPurge(KeyValueState state) : MutantIndexes(state)
+    {
+        protected override bool IsReadyForLog(LiveIndex index) => !index.MustBuild;
+    }
+}
