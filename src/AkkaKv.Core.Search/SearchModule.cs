@@ -1,6 +1,8 @@
+using AkkaKv.Core.Access;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Core.State;
@@ -24,6 +26,11 @@ internal sealed class SearchModule : Module
         new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),
         new VRange(), new VRem(), new VSetAttr(), new VSim(),
     ];
+
+    public override Categories? CategoryOf(string group) => group == SearchCommand.GroupName ? Categories.Search : null;
+
+    public override ConnectionCommand[] CreateConnectionCommands() =>
+        [ConnectionCommand.NotAllowed(SearchCommand.GroupName, "ft.cursor", FeatureLevel.V6)];
 
     public override DerivedState CreateDerivedState(Databases databases, KeyHash hash) => new IndexMaintainer(databases, hash);
 }

@@ -158,7 +158,7 @@ internal sealed record Features
     /// </summary>
     public bool MergesCodeAtCommit { get; private init; }
 
-    /// <summary>A staging area can hold the definitions of search indexes.</summary>
+    /// <summary>A staging area can hold the definitions of derived state.</summary>
     public bool StagesIndexes { get; private init; }
 
     /// <summary>The commit of a staging area invalidates earlier watches and the ids of the change stream.</summary>
@@ -194,7 +194,7 @@ internal sealed record Features
     /// <summary>The state holds the time of the last verified backup.</summary>
     public bool HasBackupTime { get; private init; }
 
-    /// <summary>ACL rules may name the categories of JSON documents, filters and sketches.</summary>
+    /// <summary>ACL rules may name the categories of the types and commands that Redis implements in modules.</summary>
     public bool HasModuleCategories { get; private init; }
 
     /// <summary>A script can be logged under <see cref="Operations.Shortage.Disk"/>. Otherwise full disks count as full memory.</summary>
@@ -221,7 +221,7 @@ internal sealed record Features
     /// <summary>A command pays for all memory that it holds on the way to its result, including what a rollback would need.</summary>
     public bool ChargesTemporaryMemory { get; private init; }
 
-    /// <summary>RESTORE keeps the 16-bit and 32-bit floats of JSON arrays exact, and FPHA gives the numbers that Redis prints.</summary>
+    /// <summary>Packed 16-bit and 32-bit floats stay exact in RESTORE, and are printed with the digits that Redis prints.</summary>
     public bool KeepsPackedFloats { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     /// <summary>How long applying waits for all of a snapshot. Only a small heap needs that, whose snapshot takes seconds.</summary>
     public static readonly TimeSpan AwaitedTimeMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>The share divided by this number remains to these readers, however much the queries of search indexes keep.</summary>
+    /// <summary>The share divided by this number remains to these readers, however much the queries of derived state keep.</summary>
     private const int GuaranteedDivisor = 4;
 
     /// <summary>One interruption is common, because a flush or a large deletion causes it.</summary>

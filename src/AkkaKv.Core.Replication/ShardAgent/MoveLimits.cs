@@ -15,7 +15,7 @@ internal sealed record MoveLimits
     public long Bytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>
-    /// The approximate memory in search indexes of the keys that are moved or deleted at a time. Indexing this much takes some tens of
+    /// The approximate memory of derived state for the keys that are moved or deleted at a time. Indexing this much takes some tens of
     /// milliseconds, for which writes and queries wait. The target admits the keys without this memory.
     /// </summary>
     public long IndexBytes { get; init; } = 128 * 1024;

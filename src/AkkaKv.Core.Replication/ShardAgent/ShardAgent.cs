@@ -74,7 +74,7 @@ internal sealed class ShardAgent : IDisposable
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
     }
 
-    /// <summary>Deletes released keys, with the pauses that search indexes need.</summary>
+    /// <summary>Deletes released keys, with the pauses in which derived state catches up.</summary>
     private IEnumerable<Suspension> Purge(MoveLimits limits)
     {
         foreach (var wait in _context.Repeat(previous => NextPurge(previous, limits)))

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Modules;
@@ -23,6 +25,10 @@ internal static class ModuleTable
     }
 
     public static IDerivedDefinitions Definitions => field ??= All.Single(static module => module.Definitions is not null).Definitions!;
+
+    /// <summary>Returns the ACL category of a module's command group; null if no module has the group.</summary>
+    public static Categories? CategoryOf(string group) => DataTypeTable.FindGroup(group)?.Category
+        ?? All.Select(module => module.CategoryOf(group)).FirstOrDefault(static category => category is not null);
 
     /// <summary>Adds the modules that are not registered yet. A process may have several hosts.</summary>
     public static void Register(ImmutableArray<Module> modules) => ImmutableInterlocked.Update(ref _registered, known =>

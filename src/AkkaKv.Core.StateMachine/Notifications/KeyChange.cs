@@ -36,7 +36,7 @@ public enum KeyEvents
     /// <summary>A read found the key absent. This is not a change and never comes from the log.</summary>
     Missed = 1 << 12,
 
-    /// <summary>Events of the types that Redis implements in modules: JSON documents, filters and sketches.</summary>
+    /// <summary>Events of the types that Redis implements in modules.</summary>
     Module = 1 << 13,
 }
 

@@ -1,5 +1,5 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Modules;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -126,8 +126,7 @@ internal abstract class CommandSpec
             "connection" => Categories.Connection,
             "transactions" => Categories.Transaction,
             "scripting" => Categories.Scripting,
-            "search" => Categories.Search,
-            _ => DataTypeTable.FindGroup(group)?.Category ?? (keys.IsWholeStore ? Categories.Keyspace : Categories.None),
+            _ => ModuleTable.CategoryOf(group) ?? (keys.IsWholeStore ? Categories.Keyspace : Categories.None),
         };
     }
 

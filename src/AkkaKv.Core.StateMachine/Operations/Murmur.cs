@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Two hash functions by A. Appleby, on which Redis's HyperLogLogs, filters and sketches are built.</summary>
+/// <summary>Two hash functions by A. Appleby, on which Redis's HyperLogLogs and several module types are built.</summary>
 internal static class Murmur
 {
     public const ulong Factor64 = 0xc6a4a7935bd1e995;

@@ -99,7 +99,7 @@ internal sealed class KeyEvictor(long seed)
         return all;
     }
 
-    /// <summary>Returns the memory that evicting a key frees, including its part of the search indexes.</summary>
+    /// <summary>Returns the memory that evicting a key frees, including its part of the derived state.</summary>
     public static long BytesOf(KeyValueState state, Item item, int database) =>
         item.Memory.At(state.Features) + (database == 0 ? state.Derived.BytesOf(item) : 0);
 

@@ -44,7 +44,7 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     /// <summary>True once the memory limit has been exceeded. It stays true after the rollback has released the memory.</summary>
     public bool IsOutOfMemory { get; set; }
 
-    /// <summary>True once a search command has exceeded a limit. Servers may differ in which one it has reached first.</summary>
+    /// <summary>True once a query of derived state has exceeded a limit. Servers may differ in which one it reached first.</summary>
     public bool HasExhaustedQuery { get; set; }
 
     /// <summary>The error of a command that has exceeded a limit.</summary>

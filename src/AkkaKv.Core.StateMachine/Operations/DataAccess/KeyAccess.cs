@@ -35,7 +35,7 @@ internal static class KeyAccess
     }
 
     /// <summary>
-    /// Returns false if a write that counts as more than it allocates, such as the creation of a filter, must be answered with
+    /// Returns false if a write that counts as more than it allocates, such as reserving a sparse value, must be answered with
     /// <see cref="MemoryErrors.HardLimit"/>. A scope is checked as a whole when it ends (rule R23).
     /// </summary>
     public static bool MayGrow(this scoped in Execution x, Item? old, long newBytes) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Modules;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -26,14 +27,10 @@ internal sealed class ConnectionCommand : CommandSpec
         new("connection", "SELECT index", CommandFlags.Fast, Select),
         new("pubsub", "PUBLISH channel message", CommandFlags.PubSub | CommandFlags.Fast, Publish) { Channels = ChannelUse.First },
         new("pubsub", "SPUBLISH shardchannel message", CommandFlags.PubSub | CommandFlags.Fast, Publish) { Channels = ChannelUse.First },
-        .. NotForScripts.Split(' ').Select(static name => new ConnectionCommand("server", name, CommandFlags.NoScript, ThrowNotAllowed)),
+        .. NotForScripts.Split(' ').Select(static name => NotAllowed("server", name, FeatureLevel.Initial)),
+        NotAllowed("server", "member", FeatureLevel.V4),
+        .. ModuleTable.All.SelectMany(static module => module.CreateConnectionCommands()),
     ];
-
-    /// <summary>Below feature level 4, scripts do not know this command.</summary>
-    private static readonly ConnectionCommand Member = new("server", "member", CommandFlags.NoScript, ThrowNotAllowed);
-
-    /// <summary>Below feature level 6, scripts do not know this command.</summary>
-    private static readonly ConnectionCommand Cursor = new("search", "ft.cursor", CommandFlags.NoScript, ThrowNotAllowed);
 
     private readonly Handler _run;
 
@@ -42,13 +39,19 @@ internal sealed class ConnectionCommand : CommandSpec
 
     private delegate void Handler(RequestArguments arguments, ScriptContext context, ReplyWriter reply);
 
+    /// <summary>Below this feature level, scripts do not know the command.</summary>
+    private int Level { get; init; } = FeatureLevel.Initial;
+
+    /// <summary>Creates a command that scripts know from a feature level on, but may not call.</summary>
+    public static ConnectionCommand NotAllowed(string group, string name, int level) =>
+        new(group, name, CommandFlags.NoScript, ThrowNotAllowed) { Level = level };
+
     /// <summary>Returns the command that a request names, or null.</summary>
     public static ConnectionCommand? Find(RequestArguments arguments, Features features)
     {
         foreach (var command in All)
-            if (Ascii.EqualsIgnoreCase(arguments[0], command.Name)) return command;
-        if (features.Level >= FeatureLevel.V6 && arguments.Is(0, "FT.CURSOR"u8)) return Cursor;
-        return features.HasRosters && arguments.Is(0, "MEMBER"u8) ? Member : null;
+            if (Ascii.EqualsIgnoreCase(arguments[0], command.Name) && command.Level <= features.Level) return command;
+        return null;
     }
 
     /// <summary>Returns the error for an invalid request with a valid arity; otherwise null.</summary>

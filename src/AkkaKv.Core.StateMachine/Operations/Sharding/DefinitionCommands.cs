@@ -18,7 +18,7 @@ internal sealed class ShardVersion() : ShardOperation(
     }
 }
 
-/// <summary>A shard below level 6 refuses this command, as it does the definitions of search indexes.</summary>
+/// <summary>A shard below level 6 refuses this command, as it does the definitions of derived state.</summary>
 internal sealed class ShardLevel() : ShardOperation(653, "LEVEL", "Returns the feature level of this shard.", CommandFlags.Composed)
 {
     public override int Level => FeatureLevel.V6;

@@ -112,7 +112,7 @@ internal sealed class ShardDefer() : ExportOperation(479, "DEFER move", "Sets a 
 
 /// <summary>
 /// Replies with the next cursor. The cursor wraps around, and any value is a valid start. From feature level 6, the command stops once it
-/// has deleted about the given number of keys. Only a shard with search indexes, which need that level, gives one.
+/// has deleted about the given number of keys. Only a shard with derived state, which needs that level, gives one.
 /// </summary>
 internal sealed class ShardPurge() : ShardOperation(
     485, "PURGE cursor [keys]", "Deletes some keys of released slots.", CommandFlags.Composed)

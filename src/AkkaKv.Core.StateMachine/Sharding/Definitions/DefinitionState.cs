@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
-/// Numbers a shard's <em>definitions</em>: its users, function libraries, loaded scripts, script limit and search indexes (rule S6).
+/// Numbers a shard's <em>definitions</em>: its users, function libraries, loaded scripts, script limit and indexes (rule S6).
 /// Shard 0 changes them, and every other shard holds a copy of one of its versions.
 /// </summary>
 /// <param name="Version">Increases with each change at shard 0. It is 0 at a new shard that has not received a copy yet.</param>

@@ -79,7 +79,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
     /// <summary>
     /// Below the hard limit, the memory of an ordinary command bounds its growth. That of a command with an undo log does not, because
-    /// copies and filters count as more than they allocate.
+    /// copies and sparse values count as more than they allocate.
     /// </summary>
     private static bool MayPassHardLimit(Operation operation, bool isLarge, in MemoryUse use)
     {

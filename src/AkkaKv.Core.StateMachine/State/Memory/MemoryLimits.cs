@@ -7,7 +7,7 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// All that decides, beside the data and CONFIG SET, whether a command may use memory (rule R23). The leader's server logs it, so that no
-/// replica consults its own configuration, heap or search indexes while it applies an entry.
+/// replica consults its own configuration, heap or derived state while it applies an entry.
 /// </summary>
 /// <param name="Servers">The smallest limits of all servers.</param>
 /// <param name="Policy">The eviction policy of the leader's server.</param>
@@ -15,7 +15,7 @@ namespace AkkaKv.Core.State;
 /// <param name="FormerMax">
 /// While it is above the limit, writes wait only beyond this size. It follows a lowered limit as keys are evicted, so writes continue.
 /// </param>
-/// <param name="LocalBytes">The memory that only the leader's server has measured: its search indexes and unused slabs.</param>
+/// <param name="LocalBytes">The memory that only the leader's server has measured: its derived state and unused slabs.</param>
 internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)
 {
     /// <summary>Returns the form in which the log and snapshots store the limits: nine decimal numbers, separated by commas.</summary>

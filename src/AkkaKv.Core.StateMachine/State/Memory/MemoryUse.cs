@@ -40,7 +40,7 @@ internal readonly struct MemoryUse
         Max = MemoryFigures.SmallerMax(UnweightedMax, servers.MaxBeside(collectionBytes));
     }
 
-    /// <summary>The size of the data, with search indexes, staged data, uploads and recorded results.</summary>
+    /// <summary>The size of the data, with derived state, staged data, uploads and recorded results.</summary>
     public long Bytes { get; }
 
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
@@ -89,7 +89,7 @@ internal readonly struct MemoryUse
 
     /// <summary>
     /// The part of the data that the policy cannot evict. A database's table counts only if it has no key to evict, because it shrinks with
-    /// the keys. So do the search indexes.
+    /// the keys. So does derived state.
     /// </summary>
     public long UnevictableBytes
     {
