@@ -159,7 +159,9 @@ internal sealed class JsonPathEvaluator
 
     private bool Compare(JsonComparison comparison, in JsonNode current)
     {
-        var (first, middle, end) = (_nodes.Count, Push(comparison.Left, current), Push(comparison.Right, current));
+        var first = _nodes.Count;
+        var middle = Push(comparison.Left, current);
+        var end = Push(comparison.Right, current);
         if (first == middle || middle == end) return comparison.Relation == JsonRelation.NotEqual;
         for (var left = first; left < middle; left++)
         {

@@ -51,7 +51,8 @@ internal sealed class Pattern(PatternInstruction[] program)
     private bool IsMatch(ReadOnlySpan<byte> text, MatchState state, WorkBudget budget)
     {
         state.Pending.Clear();
-        for (var previous = NoCharacter; ;)
+        var previous = NoCharacter;
+        while (true)
         {
             Rune.DecodeFromUtf8(text, out var rune, out var length);
             var character = text.IsEmpty ? NoCharacter : rune.Value;
@@ -81,7 +82,9 @@ internal sealed class Pattern(PatternInstruction[] program)
     private bool Advance(MatchState state, int previous, int character, WorkBudget budget)
     {
         var otherCase = character == NoCharacter ? character : LetterCase.ToOther(character);
-        var (reached, pending, round) = (state.Reached, state.Pending, ++state.Round);
+        var reached = state.Reached;
+        var pending = state.Pending;
+        var round = ++state.Round;
         state.Next.Clear();
         while (pending.TryPop(out var index) && budget.Visit(2))
         {

@@ -43,7 +43,9 @@ internal ref struct JsonParser
     {
         _input = input;
         _names = names;
-        (_budget, _output, _isStored) = (budget, output, isStored);
+        _budget = budget;
+        _output = output;
+        _isStored = isStored;
     }
 
     /// <summary>Returns the error reply, or null. The text is <c>null</c> after an error, and if the budget is exhausted.</summary>

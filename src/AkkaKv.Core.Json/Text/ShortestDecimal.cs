@@ -24,7 +24,9 @@ internal static class ShortestDecimal
         if (text[^1] == '0' || text.StartsWith("0.00000"u8)) return false;
 
         // The number is digits / (divisor * a power of two). The power of two changes only the double's exponent.
-        var (digits, divisor, isFraction) = (0UL, 1UL, false);
+        var digits = 0UL;
+        var divisor = 1UL;
+        var isFraction = false;
         foreach (var character in text)
         {
             if (character == '.')

@@ -61,7 +61,9 @@ internal sealed class PagePool
     public void Clear()
     {
         _links.RemoveRange(1, _links.Count - 1);
-        (_chains, _free, _bytes) = ([], 0, 0);
+        _chains = [];
+        _free = 0;
+        _bytes = 0;
     }
 
     private readonly record struct PageLink(byte[]? Page, int Next);

@@ -101,7 +101,9 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
     /// </summary>
     public long CountBefore(ReadOnlySpan<byte> key)
     {
-        var (node, order, count) = (Root, Child.OrderOf(key), 0L);
+        var node = Root;
+        var order = Child.OrderOf(key);
+        var count = 0L;
         while (Child.ChildrenOf(node) is { } children)
         {
             var index = Child.Find(children, order, key);

@@ -98,7 +98,9 @@ internal sealed class TreeBuilder
         {
             ClosePage();
             AddPage(child);
-            (Bytes, Count, index) = (Bytes + page.Length, Count + child.Count, index + child.Count);
+            Bytes += page.Length;
+            Count += child.Count;
+            index += child.Count;
             return;
         }
 

@@ -153,7 +153,9 @@ internal sealed class TreeEdit(int changes) : IDisposable
 
     private void ChangePage(in Child child, byte[] page, int from, int to, List<Child> into, bool isRoot)
     {
-        var (at, copied, isChanged) = (0, 0, false);
+        var at = 0;
+        var copied = 0;
+        var isChanged = false;
         _pages.Clear();
         for (var i = from; i < to; i++)
         {
@@ -166,7 +168,9 @@ internal sealed class TreeEdit(int changes) : IDisposable
             _pages.Add(page, copied, at);
             _pages.Add(element);
             _bytes += element.Length - (end - at);
-            (copied, at, isChanged) = (end, end, true);
+            copied = end;
+            at = end;
+            isChanged = true;
         }
 
         if (!isChanged)

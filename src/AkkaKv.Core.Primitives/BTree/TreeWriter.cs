@@ -82,7 +82,9 @@ internal sealed class TreeWriter(PagePool? pool = null)
     public void SetItem(ITreeOwner? item, bool isBorrowed = false, RollbackMethod rollback = RollbackMethod.None)
     {
         if (item is null || item != _item) _ownedSince = null;
-        (_item, _isBorrowed, _rollback) = (item, isBorrowed, rollback);
+        _item = item;
+        _isBorrowed = isBorrowed;
+        _rollback = rollback;
     }
 
     /// <summary>

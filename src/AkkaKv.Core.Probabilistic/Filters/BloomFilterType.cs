@@ -52,8 +52,12 @@ internal sealed class BloomFilterType() : FilterType(ItemType.BloomFilter, "MBbl
         var builder = new SparseBuilder();
         for (var filter = 0; filter < filters && fields.Error is null; filter++)
         {
-            var (capacity, errorRate, hashes) = (fields.ReadInteger(), fields.ReadDouble(), fields.ReadInteger());
-            var (bitsPerItem, bits, log2Bits) = (fields.ReadDouble(), fields.ReadInteger(), fields.ReadInteger());
+            var capacity = fields.ReadInteger();
+            var errorRate = fields.ReadDouble();
+            var hashes = fields.ReadInteger();
+            var bitsPerItem = fields.ReadDouble();
+            var bits = fields.ReadInteger();
+            var log2Bits = fields.ReadInteger();
             var bytes = fields.ReadString();
             header.Layers.Add(new BloomLayer(bytes.Length, bits, fields.ReadInteger(), errorRate, bitsPerItem, hashes, capacity, log2Bits));
             builder.Add(header.RegionOf(filter), bytes);

@@ -185,7 +185,9 @@ internal sealed class CuckooFilter : IFilter
     /// <summary>Stores a fingerprint, and returns the one that was in its place.</summary>
     private byte Exchange(Place place, byte fingerprint)
     {
-        var (region, index, shift) = (Header.RegionOf(place.Filter), place.Offset / sizeof(ulong), 8 * (int)(place.Offset % sizeof(ulong)));
+        var region = Header.RegionOf(place.Filter);
+        var index = place.Offset / sizeof(ulong);
+        var shift = 8 * (int)(place.Offset % sizeof(ulong));
         var word = _draft.Read(region, index);
         _draft.Write(region, index, (word & ~((ulong)byte.MaxValue << shift)) | ((ulong)fingerprint << shift));
         return (byte)(word >> shift);

@@ -33,7 +33,10 @@ internal sealed class CuckooFilterType() : FilterType(ItemType.CuckooFilter, "MB
 
     protected override Tree Read(ref ModuleReader fields, int version)
     {
-        var (filters, buckets, count, deletions) = (fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger());
+        var filters = fields.ReadInteger();
+        var buckets = fields.ReadInteger();
+        var count = fields.ReadInteger();
+        var deletions = fields.ReadInteger();
         var header = new CuckooHeader(buckets, fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger())
         {
             Count = count,

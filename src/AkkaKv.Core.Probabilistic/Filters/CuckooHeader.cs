@@ -51,7 +51,10 @@ internal sealed record CuckooHeader(long Buckets, long BucketSize, long Iteratio
     public static CuckooHeader? Parse(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length != EncodedBytes) return null;
-        var (count, buckets, deletions, filters) = (Take(ref bytes), Take(ref bytes), Take(ref bytes), Take(ref bytes));
+        var count = Take(ref bytes);
+        var buckets = Take(ref bytes);
+        var deletions = Take(ref bytes);
+        var filters = Take(ref bytes);
         var header = new CuckooHeader(
             buckets, Take(ref bytes, sizeof(ushort)), Take(ref bytes, sizeof(ushort)), Take(ref bytes, sizeof(ushort)))
         {

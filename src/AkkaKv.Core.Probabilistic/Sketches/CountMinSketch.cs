@@ -36,7 +36,9 @@ internal sealed class CountMinSketch(SparseDraft draft)
     /// <summary>Replaces the sketch with a weighted sum of others of its dimensions. Returns false if a counter would overflow.</summary>
     public bool TryMerge(ReadOnlySpan<SparseValue> sources, ReadOnlySpan<long> weights)
     {
-        var (region, count, storedBytes) = (Header.Counters, Int128.Zero, 0L);
+        var region = Header.Counters;
+        var count = Int128.Zero;
+        var storedBytes = 0L;
         for (var i = 0; i < sources.Length; i++)
         {
             var weighted = (Int128)CountMinHeader.Of(sources[i]).Count * weights[i];

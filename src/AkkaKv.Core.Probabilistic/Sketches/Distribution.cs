@@ -15,7 +15,9 @@ internal sealed class Distribution
     public Distribution(TDigest digest)
     {
         digest.Compress();
-        (_centroids, Min, Max) = (digest.Centroids.ToArray(), digest.Header.Min, digest.Header.Max);
+        _centroids = digest.Centroids.ToArray();
+        Min = digest.Header.Min;
+        Max = digest.Header.Max;
         _before = new long[_centroids.Length + 1];
         for (var i = 0; i < _centroids.Length; i++) _before[i + 1] = _before[i] + _centroids[i].Weight;
     }

@@ -41,7 +41,9 @@ internal sealed class TDigestType() : SparseType(ItemType.TDigest, "TDIS-TYPE", 
     /// <summary>The capacity and the total weights follow from the other fields, and are ignored.</summary>
     protected override Tree Read(ref ModuleReader fields, int version)
     {
-        var (compression, min, max) = (fields.ReadDouble(), fields.ReadDouble(), fields.ReadDouble());
+        var compression = fields.ReadDouble();
+        var min = fields.ReadDouble();
+        var max = fields.ReadDouble();
         var (_, merged, _, compressions) = (fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger());
         _ = (fields.ReadDouble(), fields.ReadDouble());
         var header = new TDigestHeader(long.CreateSaturating(compression), min, max, Compressions: compressions);

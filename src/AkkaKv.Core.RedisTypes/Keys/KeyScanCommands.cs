@@ -16,7 +16,9 @@ internal sealed class AllKeys() : Operation(
     internal override void Run(ref Execution x)
     {
         var found = new List<byte[]>();
-        var (view, bytes, cursor) = (x.Read.View, 0L, 0L);
+        var view = x.Read.View;
+        var bytes = 0L;
+        var cursor = 0L;
         while (!x.Budget.WouldExceed(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)

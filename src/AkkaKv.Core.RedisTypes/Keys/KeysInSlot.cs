@@ -24,7 +24,9 @@ internal sealed class KeysInSlot() : Operation(
     {
         var (slot, count) = (x.Integer(2), x.Integer(3));
         var found = new List<Item>();
-        var (view, bytes, cursor) = (x.Read.View, 0L, 0L);
+        var view = x.Read.View;
+        var bytes = 0L;
+        var cursor = 0L;
         while (found.Count < count && !x.Budget.WouldExceed(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)

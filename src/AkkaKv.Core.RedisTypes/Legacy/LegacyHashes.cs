@@ -44,7 +44,9 @@ internal sealed class LegacyHSetEx : LegacyFieldList
 {
     public override string? Check(Operation corrected, RequestArguments arguments)
     {
-        var (at, hasCondition, hasExpiry) = (2, false, false);
+        var at = 2;
+        var hasCondition = false;
+        var hasExpiry = false;
         while (at < arguments.Count)
         {
             if (arguments.Is(at, "FNX"u8) || arguments.Is(at, "FXX"u8))

@@ -104,7 +104,9 @@ file static class SortedSetCombiner
         result = default;
         if (!x.Budget.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
         if (!x.Budget.TryHold(BytesOfSet * (long)options.Count)) return false;
-        var (sets, inputs, conversions) = (new WeightedSet[options.Count], default(CopiedItems), default(HashedSets));
+        var sets = new WeightedSet[options.Count];
+        var inputs = default(CopiedItems);
+        var conversions = default(HashedSets);
         for (var i = 0; i < sets.Length; i++)
         {
             if (!inputs.TryFind(ref x, x[options.First + i], out var item)) return false;

@@ -94,7 +94,9 @@ internal sealed class ChangeWriter(int replyBytesMax)
         {
             var keys = command.Operation.Keys;
             var last = keys.LastIn(command.Arguments);
-            (_first, _step, _destination) = (keys.FirstIn(command.Arguments), keys.Step, keys.DestinationIn(command.Arguments));
+            _first = keys.FirstIn(command.Arguments);
+            _step = keys.Step;
+            _destination = keys.DestinationIn(command.Arguments);
             Count = (_first == 0 || last < _first ? 0 : ((last - _first) / _step) + 1) + (_destination > 0 ? 1 : 0);
         }
 

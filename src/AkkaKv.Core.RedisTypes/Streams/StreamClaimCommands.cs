@@ -22,7 +22,9 @@ internal sealed class XClaim() : ClaimOperation(
         var time = options.Time ?? (x.Now - (options.Idle ?? 0));
         if (time < 0 || time > x.Now) time = x.Now;
         var consumer = x.GetOrAddConsumer(ref group, 3, out var isNew);
-        var (claimed, budget, written) = (new List<StreamId>(), new DeliveryBudget(x, isBatched: false), 1);
+        var claimed = new List<StreamId>();
+        var budget = new DeliveryBudget(x, isBatched: false);
+        var written = 1;
         for (var i = 5; i < options.End; i++)
         {
             var (id, cursor) = (x.Id(i), stream.Find(x.Id(i)));
@@ -157,7 +159,9 @@ internal sealed class XAutoClaim() : ClaimOperation(
         XAutoClaimOptions.Read(x.Arguments, out var options);
         if (!x.TryLookupGroupForWrite(1, 2, out var target, out var stream, out var group)) return;
         var consumer = x.GetOrAddConsumer(ref group, 3, out var isNew);
-        var (claimed, deleted, budget) = (new List<StreamId>(), new List<StreamId>(), new DeliveryBudget(x));
+        var claimed = new List<StreamId>();
+        var deleted = new List<StreamId>();
+        var budget = new DeliveryBudget(x);
         var (next, scansLeft) = (StreamId.Zero, ScansPerClaim * options.Count);
         using var edit = budget.EditOf(group, Math.Min(group.PendingCount, options.Count));
         var cursor = default(TreeCursor);

@@ -100,7 +100,9 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
 
     private string? Read(RequestArguments arguments, out ReferencePolicy references, out int first, out int count)
     {
-        (references, first, count) = (ReferencePolicy.Keep, 0, 0);
+        references = ReferencePolicy.Keep;
+        first = 0;
+        count = 0;
         var hasReferences = false;
         for (var i = optionsAt; i < arguments.Count; i++)
         {

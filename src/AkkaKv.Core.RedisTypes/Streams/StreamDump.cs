@@ -17,7 +17,9 @@ internal static class StreamDump
 
     public static void Write(ref Execution x, StreamValue stream, DumpWriter writer)
     {
-        var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
+        var nodes = new DumpWriter();
+        var pack = new ListPackWriter();
+        var count = 0;
         for (var cursor = stream.Elements.First; cursor.IsFound && !x.Budget.WouldExceed(nodes.Length); count++)
         {
             nodes.WriteString(cursor.Key);

@@ -135,7 +135,10 @@ internal struct TrimOptions
             workOfScan += ElementReplies.WorkOfLookup;
         }
 
-        var (removed, work, copiedBytes, followsKept) = (0L, workOfScan, 0L, false);
+        var removed = 0L;
+        var work = workOfScan;
+        var copiedBytes = 0L;
+        var followsKept = false;
         for (var cursor = stream.Elements.First; removed < count && scans-- > 0; cursor.MoveNext())
         {
             if (_isApproximate ? work > x.Budget.Scaled(Limits.CommandElementsMax) : !x.Budget.TryAdmit(work, memoryBytes: 0)) break;

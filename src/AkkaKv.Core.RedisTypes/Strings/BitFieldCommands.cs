@@ -32,7 +32,9 @@ internal sealed class BitField() : Operation(
             return;
         }
 
-        var (subcommands, bits, subcommand) = (0, 0L, default(BitFieldSubcommand));
+        var subcommands = 0;
+        var bits = 0L;
+        var subcommand = default(BitFieldSubcommand);
         for (var i = 2; subcommand.TryNext(x.Arguments, ref i); subcommands++)
         {
             if (subcommand.Kind != BitFieldSubcommand.Get) bits = Math.Max(bits, subcommand.Offset + subcommand.Bits);

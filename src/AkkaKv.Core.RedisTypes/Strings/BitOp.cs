@@ -51,7 +51,9 @@ internal sealed class BitOp() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var (sources, length, totalBytes) = (new Item?[x.Count - 3], 0, 0L);
+        var sources = new Item?[x.Count - 3];
+        var length = 0;
+        var totalBytes = 0L;
         for (var i = 0; i < sources.Length; i++)
         {
             if (!x.TryFindString(x[i + 3], out sources[i])) return;

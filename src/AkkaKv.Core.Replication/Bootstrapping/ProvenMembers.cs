@@ -33,7 +33,10 @@ internal sealed class ProvenMembers
     {
         var starting = settings.Roster;
         _staleReportTime = settings.Lease * StaleReportLeases;
-        (_rules, _ready, _roster, _trustedFrom) = (rules, ready, starting, now + ProofDelay);
+        _rules = rules;
+        _ready = ready;
+        _roster = starting;
+        _trustedFrom = now + ProofDelay;
         _isStored = stored is not null && rules.RemembersProof;
         _proven = _isStored ? stored!.Value : starting.Members.RemoveAll(member => starting.RoleOf(member.Ordinal) == RosterRole.Learner);
         _ordinals = OrdinalsIn(starting);
@@ -50,7 +53,9 @@ internal sealed class ProvenMembers
     {
         if (!ReferenceEquals(newest, _roster))
         {
-            (_roster, _ordinals, _reportsCountFrom) = (newest, OrdinalsIn(newest), Instant.Never);
+            _roster = newest;
+            _ordinals = OrdinalsIn(newest);
+            _reportsCountFrom = Instant.Never;
             if (now < _trustedFrom) _trustedFrom = now + ProofDelay;
         }
 

@@ -54,7 +54,9 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
         if (majority is not null || isTimedOut || _isProbeTooOld)
         {
             Array.Clear(_votes);
-            (_probe, _closesAt, _isProbeTooOld) = (commit, now + settings.TakeoverTimeout, false);
+            _probe = commit;
+            _closesAt = now + settings.TakeoverTimeout;
+            _isProbeTooOld = false;
         }
 
         // A voter that has not reported may run another build. The other members do not influence the verdict.

@@ -78,7 +78,9 @@ internal sealed class StateRepair(ReplicationSettings settings)
         if (_phase == Phase.Waiting)
         {
             if (now < _notBefore) return null;
-            (_phase, _progressAt, _notBefore) = (Phase.Fetching, now, now + _pause);
+            _phase = Phase.Fetching;
+            _progressAt = now;
+            _notBefore = now + _pause;
             _pause = _pause * 2 < PauseMax ? _pause * 2 : PauseMax;
         }
 

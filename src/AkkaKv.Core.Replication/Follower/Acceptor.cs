@@ -25,8 +25,13 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     /// <summary>Whether the current promise and identity are durable. Until then the replica does not act on them.</summary>
     public bool IsSettled => disk.IsDurable(_settlesAt);
 
-    public void Recover(RecoveredReplica recovered) =>
-        (Storage, Mode, Cluster, Promised) = (recovered.StoreId, recovered.Mode, recovered.ClusterId, recovered.Promised);
+    public void Recover(RecoveredReplica recovered)
+    {
+        Storage = recovered.StoreId;
+        Mode = recovered.Mode;
+        Cluster = recovered.ClusterId;
+        Promised = recovered.Promised;
+    }
 
     /// <summary>
     /// R4: returns true if the message's epoch is the durably promised one. A later epoch must be promised first, and an earlier one is

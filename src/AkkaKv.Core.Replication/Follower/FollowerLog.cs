@@ -37,7 +37,12 @@ internal sealed class FollowerLog(
     }
 
     /// <summary>Starts over for a new leader, with whose log only the applied entries are known to match.</summary>
-    public void OnEpoch() => (Verified, Received, _ignored) = (Applied, Applied, LogIndex.Zero);
+    public void OnEpoch()
+    {
+        Verified = Applied;
+        Received = Applied;
+        _ignored = LogIndex.Zero;
+    }
 
     /// <summary>R11: returns true if entries up to an index must be ignored, because too much waits for the disk.</summary>
     public bool TryIgnore(LogIndex last)

@@ -54,8 +54,16 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     public Instant LastAck { get; private set; } = clock.Now;
 
     /// <summary>Forgets the previous leader. Only the applied entries are known to be committed in the new epoch.</summary>
-    public void OnEpoch(LogIndex applied) =>
-        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers, IsStandby, Primary) = (applied, false, true, null, [], false, null);
+    public void OnEpoch(LogIndex applied)
+    {
+        Commit = applied;
+        IsBarrierCommitted = false;
+        HasQuorum = true;
+        AreDisksFull = null;
+        Peers = [];
+        IsStandby = false;
+        Primary = null;
+    }
 
     public void OnContact() => (_contactEpoch, _contactAt) = (acceptor.Promised, clock.Now);
 
@@ -69,7 +77,10 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     /// <summary>Records a heartbeat that the replica is about to acknowledge.</summary>
     public void OnHeartbeat(Message.Heartbeat heartbeat, Instant now)
     {
-        (LastAck, AreDisksFull, Peers, IsStandby) = (now, heartbeat.DiskFull, heartbeat.Peers, heartbeat.IsStandby);
+        LastAck = now;
+        AreDisksFull = heartbeat.DiskFull;
+        Peers = heartbeat.Peers;
+        IsStandby = heartbeat.IsStandby;
         HasQuorum = heartbeat.HasQuorum ?? Peers.Count(static peer => peer.Reachable) >= Quorum.Size(Peers.Length);
         Primary = heartbeat.Primary;
         if (Primary is { } primary && primary != PrimaryChoice.Pending) LastPrimary = primary;

@@ -78,7 +78,9 @@ internal sealed class LogApplier(
 
         settings.Heap.CollectGarbage();
         var bytesMax = settings.BatchBytes(_throttle);
-        var (bytes, workMax, began) = (0L, State.WorkDone + Limits.EntryWorkBytesMax, clock.Now);
+        var bytes = 0L;
+        var workMax = State.WorkDone + Limits.EntryWorkBytesMax;
+        var began = clock.Now;
         for (var index = Applied.Next; index <= commit && bytes < bytesMax && State.WorkDone < workMax; index = index.Next)
         {
             var entry = Entries[index];

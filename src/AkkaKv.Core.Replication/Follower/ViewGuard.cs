@@ -70,7 +70,8 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     {
         Collect(state);
         foreach (var reader in _readers) reader.Measure(state);
-        for (Count(); FindBlockingReader() is { } blocking; Count())
+        Count();
+        while (FindBlockingReader() is { } blocking)
         {
             if (blocking.IsOwnSnapshot && !state.IsMetadataOnly)
             {
@@ -80,6 +81,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
 
             if (IsExceeded) Abandon(blocking, state);
             blocking.IsAwaited = false;
+            Count();
         }
 
         (_waitingSince, WaitsUntil) = (null, null);

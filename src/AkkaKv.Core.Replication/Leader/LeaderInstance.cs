@@ -190,7 +190,13 @@ internal sealed class LeaderInstance
         }
     }
 
-    private void Enter(LeaderPhase phase) => (Phase, _term, _takeover, _bootstrap) = (phase, null, null, null);
+    private void Enter(LeaderPhase phase)
+    {
+        Phase = phase;
+        _term = null;
+        _takeover = null;
+        _bootstrap = null;
+    }
 
     private void EnterNewEpoch(LeaderPhase phase)
     {

@@ -21,7 +21,11 @@ internal sealed class ProgressTracker
 
     public ProgressTracker(ReplicationSettings settings, ProtocolRules rules, IClock clock, TermLog term, Takeover takeover)
     {
-        (_settings, _rules, _clock, _term, _startedAt) = (settings, rules, clock, term, clock.Now);
+        _settings = settings;
+        _rules = rules;
+        _clock = clock;
+        _term = term;
+        _startedAt = clock.Now;
         (Roster, _knownUninitialized) = (takeover.Roster, takeover.KnownUninitialized);
         All =
         [

@@ -25,7 +25,13 @@ internal sealed class RoundTripMeter
         if (_timed is not { } timed || sequence < timed.Sequence) return;
         _timed = null;
         if (timed.Sequence < sequence) return; // The timed heartbeat or its reply was lost.
-        if (_windowEnd <= now) (Shortest, _shortestInWindow, _windowEnd) = (_shortestInWindow, TimeSpan.MaxValue, now + Window);
+        if (_windowEnd <= now)
+        {
+            Shortest = _shortestInWindow;
+            _shortestInWindow = TimeSpan.MaxValue;
+            _windowEnd = now + Window;
+        }
+
         var sample = now - timed.SentAt;
         if (sample < _shortestInWindow) _shortestInWindow = sample;
         if (sample < Shortest) Shortest = sample;

@@ -71,7 +71,9 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
     {
         if (HasPromised(from)) return;
-        (_promises[from.Ordinal], _receivedAt[from.Ordinal], _promised) = (promised, now, _promised.With(from));
+        _promises[from.Ordinal] = promised;
+        _receivedAt[from.Ordinal] = now;
+        _promised = _promised.With(from);
         FindBest();
     }
 

@@ -51,11 +51,13 @@ internal sealed class AgentContext
     public IEnumerable<Suspension> Repeat(Func<ShardCall?, ShardCall?> next)
     {
         var failures = 0;
-        for (var call = next(null); ; call = next(call is { HasSucceeded: true } ? call : null))
+        var call = next(null);
+        while (true)
         {
             yield return call is null ? Suspension.Idle : Await(call);
             if (call is { HasSucceeded: false }) yield return BackOff(failures++);
             else failures = 0;
+            call = next(call is { HasSucceeded: true } ? call : null);
         }
     }
 }

@@ -21,7 +21,8 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
     public IEnumerable<Suspension> Observe()
     {
         DefinitionState? seen = null;
-        for (var failures = 0; ;)
+        var failures = 0;
+        while (true)
         {
             while (context.Shard.Definitions == seen) yield return Suspension.Idle;
             failures++;
@@ -47,7 +48,10 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
     {
         // A change that precedes the shard's listing was acknowledged without it, so its first version must include that change.
         var first = context.Shard.Definitions.Version;
-        var (logged, cluster, failures, features) = (Unknown, default(ClusterId), 0, Features.Current);
+        var logged = Unknown;
+        var cluster = default(ClusterId);
+        var failures = 0;
+        var features = Features.Current;
         DefinitionSet? basis = null, sent = null;
         while (true)
         {

@@ -69,7 +69,9 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>Sends rounds of written keys until few are left. Fails the move if the rest would not fit into the freeze.</summary>
     private IEnumerable<Suspension> CatchUp(SlotCopy copy)
     {
-        var (time, bytes, isShrinking) = (TimeSpan.MaxValue, 0L, true);
+        var time = TimeSpan.MaxValue;
+        var bytes = 0L;
+        var isShrinking = true;
         for (var round = 0; time > limits.ShortRound && (round < limits.Rounds || isShrinking); round++)
         {
             var (start, offset) = (context.Now, copy.Offset);

@@ -42,7 +42,8 @@ internal sealed class MoveOutcomes(AgentContext context)
     /// <summary>Delivers the outcomes of the deferred moves to one shard.</summary>
     public IEnumerable<Suspension> DeliverTo(int target)
     {
-        for (var failures = 0; ;)
+        var failures = 0;
+        while (true)
         {
             if (!context.Shard.Deferred.TryGetValue(target, out var move))
             {

@@ -55,7 +55,9 @@ internal sealed class SlotCopy : IDisposable
     /// <param name="patchedBytesMin">See <see cref="MoveLimits.PatchedBytesMin"/>.</param>
     public SlotCopy(SlotKeyIndex index, SlotSet slots, Features target, long patchedBytesMin)
     {
-        (_slots, _patchedBytesMin, _tracker) = (slots, target.HasPatches ? patchedBytesMin : null, index.Tracker);
+        _slots = slots;
+        _patchedBytesMin = target.HasPatches ? patchedBytesMin : null;
+        _tracker = index.Tracker;
         _names = index.Claim(slots).GetEnumerator();
         _records = new RecordWriter((record, _) => _buffer.Write(record)) { Features = target };
     }
@@ -103,7 +105,9 @@ internal sealed class SlotCopy : IDisposable
         _read ??= new SlowRead(state, tables: []);
         if (_names is null)
         {
-            (Keys, Largest, _largestBytes) = (state.CountIn(_slots), null, -1);
+            Keys = state.CountIn(_slots);
+            Largest = null;
+            _largestBytes = -1;
             _names = _tracker.Take(_slots).GetEnumerator();
         }
 

@@ -25,7 +25,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
 
     public IEnumerable<Suspension> Run()
     {
-        for (var failures = 0; ;)
+        var failures = 0;
+        while (true)
         {
             var isUnsettled = context.Shard.Outgoing is not null;
             var batch = isUnsettled ? null : NextBatch(context.Shard);

@@ -24,6 +24,10 @@ internal sealed class HandOverTimer(ReplicationSettings settings)
         _healthySince + (settings.HandOverAfter * (1 << _doublings) * (allVotersAnswer ? 1 : SilentServerFactor)) <= now;
 
     /// <summary>Doubles the next wait, so that a server which keeps failing as the leader is tried less and less often.</summary>
-    public void OnHandedOver(Instant now) =>
-        (_healthySince, _handedOverAt, _doublings) = (null, now, Math.Min(_doublings + 1, DoublingsMax));
+    public void OnHandedOver(Instant now)
+    {
+        _healthySince = null;
+        _handedOverAt = now;
+        _doublings = Math.Min(_doublings + 1, DoublingsMax);
+    }
 }

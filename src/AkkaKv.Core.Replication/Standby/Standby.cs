@@ -89,7 +89,9 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
     private StandbyAction Decide(Message.Inspected own, Instant now)
     {
         var (election, invitedBy) = (own.Election, _invitedBy);
-        (_invitedBy, _roster, _committedVersion) = (null, election.Roster ?? _roster, election.CommittedVersion);
+        _invitedBy = null;
+        _roster = election.Roster ?? _roster;
+        _committedVersion = election.CommittedVersion;
         if (election.Eligibility == Eligibility.Leaving) return StandbyAction.Wait;
         if (own.Mode != StoreMode.Voter)
         {

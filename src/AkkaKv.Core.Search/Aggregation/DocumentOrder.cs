@@ -20,12 +20,16 @@ internal static class DocumentOrder
     {
         var cost = IndexReader.CostOfVisiting(ids.Count, reader.Content.Documents.Count) + (DocumentCost * (long)ids.Count);
         if (!reader.Budget.Visit(cost) || !reader.Budget.Allocate(DocumentBytes * (long)ids.Count)) return [];
-        var (records, numbers, order) = (new ReadOnlyMemory<byte>[ids.Count], new ulong[ids.Count], new int[ids.Count]);
+        var records = new ReadOnlyMemory<byte>[ids.Count];
+        var numbers = new ulong[ids.Count];
+        var order = new int[ids.Count];
         var documents = new IdCursor(reader.Content.Documents);
         for (var i = 0; i < ids.Count; i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
-            (records[i], numbers[i], order[i]) = (documents.Value, (ulong)new DocumentRecord(documents.Value.Span).Version, i);
+            records[i] = documents.Value;
+            numbers[i] = (ulong)new DocumentRecord(documents.Value.Span).Version;
+            order[i] = i;
             if (!reader.Budget.Compare(Ranking.BytesToSort(new Hit(ids[i], records[i], null), ids.Count))) return [];
         }
 

@@ -43,7 +43,8 @@ internal sealed class PinnedTransaction : IPinnedRead
     {
         (_commands, _now) = (commands, now);
         var reader = new OperationReader();
-        for (ReadOnlySpan<byte> rest = commands; AwaitedIndex is null && reader.TryRead(ref rest, out var command);)
+        ReadOnlySpan<byte> rest = commands;
+        while (AwaitedIndex is null && reader.TryRead(ref rest, out var command))
             _readSets.Add(command.Operation.CheckAt(Features.Current, command.Arguments) is null ? LookUp(command, state) : null);
         if (AwaitedIndex is null) _slowRead = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
     }
@@ -62,7 +63,9 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <summary>Executes the commands within the limits of one read. Returns false, with an error as the reply, beyond them.</summary>
     public bool TryRead(ReplyWriter reply, in ReadEnvironment environment, IInterleavedCommands? others = null)
     {
-        var (inputs, begin, reader) = (environment with { Now = _now, Reader = _slowRead }, reply.Length, new OperationReader());
+        var inputs = environment with { Now = _now, Reader = _slowRead };
+        var begin = reply.Length;
+        var reader = new OperationReader();
         var x = new Execution(new ReadContext(inputs, item: null), default, reply);
         ReadOnlySpan<byte> rest = _commands;
         reply.Array(_readSets.Count + (others?.Count ?? 0));

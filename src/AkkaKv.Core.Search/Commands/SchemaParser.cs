@@ -169,7 +169,9 @@ internal static class SchemaParser
         if (reader.TryTake("SVS-VAMANA"u8)) reader.RejectFeature();
         var format = new VectorFormat(reader.Take<VectorAlgorithm>(), default, 0, default);
         var options = new ArgumentReader(reader.TakeList(), first: 0);
-        var (hasType, hasMetric, isGraph) = (false, false, format.Algorithm == VectorAlgorithm.Hnsw);
+        var hasType = false;
+        var hasMetric = false;
+        var isGraph = format.Algorithm == VectorAlgorithm.Hnsw;
         while (options.Left > 0)
         {
             if (options.TryTake("TYPE"u8))

@@ -87,13 +87,17 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
         }
         else if (reader.TryTake("FILTER"u8))
         {
-            var (field, low, high) = (definition.FindField(reader.Take()), ReadBound(ref reader), ReadBound(ref reader));
+            var field = definition.FindField(reader.Take());
+            var low = ReadBound(ref reader);
+            var high = ReadBound(ref reader);
             Filters.Add(field?.Kind == FieldKind.Numeric ? new RangeNode(field, low, high) : new OrNode([]));
         }
         else if (reader.TryTake("GEOFILTER"u8))
         {
             var field = definition.FindField(reader.Take());
-            var (longitude, latitude, radius) = (ReadBound(ref reader).Value, ReadBound(ref reader).Value, ReadBound(ref reader).Value);
+            var longitude = ReadBound(ref reader).Value;
+            var latitude = ReadBound(ref reader).Value;
+            var radius = ReadBound(ref reader).Value;
             var circle = FieldSyntax.CircleOf(longitude, latitude, radius, reader.Take());
             if (circle is null) reader.Reject("expected a field, a longitude, a latitude, a radius, and m, km, mi or ft");
             Filters.Add(field?.Kind == FieldKind.Geo && circle is { } area ? new GeoNode(field, area) : new OrNode([]));

@@ -25,7 +25,10 @@ internal sealed class SearchResults
 
     public SearchResults(IndexReader reader, Query query, SearchOptions options)
     {
-        (_reader, _options, _filter, SortKey) = (reader, options, query.Filter, query.Nearest?.Distances);
+        _reader = reader;
+        _options = options;
+        _filter = query.Filter;
+        SortKey = query.Nearest?.Distances;
         var definition = reader.Definition;
         if (!reader.Budget.Visit((long)query.Distances.Count * (definition.Fields.Count + (options.Returned?.Count ?? 0)))) return;
         if (query.Distances.FirstOrDefault(one => definition.FindField(one.Name) is not null) is { } conflict)
@@ -89,7 +92,9 @@ internal sealed class SearchResults
 
     private SearchRow RowOf(Hit hit, double score, VectorDistances? nearest)
     {
-        var (budget, listsMatches, fields) = (_reader.Budget, _options.Query.Dialect >= 3, new List<NamedValue>());
+        var budget = _reader.Budget;
+        var listsMatches = _options.Query.Dialect >= 3;
+        var fields = new List<NamedValue>();
         CollectionItem? document = null;
         for (var i = 0; _options.HasContent && i < _columns.Count && budget.Visit(ColumnCost); i++)
         {

@@ -130,7 +130,9 @@ internal sealed class IndexContent(IndexDefinition definition)
     public void Count(int termBytes, long before, long after)
     {
         var terms = Math.Sign(after) - Math.Sign(before);
-        (PostingCount, TermCount, TermBytes) = (PostingCount + after - before, TermCount + terms, TermBytes + (terms * termBytes));
+        PostingCount = PostingCount + after - before;
+        TermCount += terms;
+        TermBytes = TermBytes + (terms * termBytes);
         _repeatedTermBytes += (after - before - terms) * Math.Max(0, termBytes - ShortTermBytes);
     }
 

@@ -177,10 +177,11 @@ internal ref struct ExpressionParser
     private byte[] TakeName()
     {
         var name = new List<byte>();
-        for (; _at < _text.Length; name.Add(_text[_at++]))
+        while (_at < _text.Length)
         {
             if (_text[_at..] is [(byte)'\\', _, ..]) _at++;
             else if (!char.IsAsciiLetterOrDigit((char)_text[_at]) && _text[_at] < 0x80 && !"_.$"u8.Contains(_text[_at])) break;
+            name.Add(_text[_at++]);
         }
 
         return [.. name];

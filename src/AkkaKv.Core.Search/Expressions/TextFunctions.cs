@@ -41,7 +41,9 @@ internal static class TextFunctions
 
     private static Value CountOccurrences(ReadOnlySpan<Value> arguments, Evaluation evaluation)
     {
-        var (text, part, count) = (arguments[0].Text, arguments[1].Text, 0);
+        var text = arguments[0].Text;
+        var part = arguments[1].Text;
+        var count = 0;
         if (part.Length == 0) return Value.Of(text.Length + 1);
         if (!evaluation.Budget.Compare((long)text.Length * part.Length)) return default;
         for (var at = 0; text.AsSpan(at).IndexOf(part) is >= 0 and var offset && evaluation.Budget.Visit(1); at += offset + 1) count++;

@@ -79,8 +79,14 @@ internal ref struct TimeParser(ReadOnlySpan<byte> text)
     private long TakeNumber(int digitsMax, long min, long max)
     {
         var (number, digits) = (0L, 0);
-        for (_rest = _rest.TrimStart((byte)' '); digits < digitsMax && _rest is [>= (byte)'0' and <= (byte)'9', ..]; _rest = _rest[1..])
-            (number, digits) = ((10 * number) + _rest[0] - '0', digits + 1);
+        _rest = _rest.TrimStart((byte)' ');
+        while (digits < digitsMax && _rest is [>= (byte)'0' and <= (byte)'9', ..])
+        {
+            number = (10 * number) + _rest[0] - '0';
+            digits++;
+            _rest = _rest[1..];
+        }
+
         _hasFailed |= digits == 0 || number < min || number > max;
         return number;
     }

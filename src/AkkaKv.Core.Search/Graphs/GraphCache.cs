@@ -71,7 +71,10 @@ internal sealed class GraphCache(GraphThresholds thresholds, IGraphFiles? files,
         }
 
         foreach (var unused in _all.Except(all)) _saved?.Release(unused);
-        (_all, _graphs, _collections, _holding) = (all, graphs, collections, [.. holding]);
+        _all = all;
+        _graphs = graphs;
+        _collections = collections;
+        _holding = [.. holding];
         Volatile.Write(ref _lag, all.Sum(static graph => graph.Lag));
         var isLoading = state.IsMetadataOnly || state.IsReplaying || state.AppliedIndex == LogIndex.Zero;
         _saved?.Expire(now, mayBeNeeded: isLoading || state.Indexes.Catalog.All.Any(static listed => !listed.Index.IsBuilt));
@@ -95,7 +98,11 @@ internal sealed class GraphCache(GraphThresholds thresholds, IGraphFiles? files,
     {
         foreach (var graph in _all) _saved?.Release(graph);
         _all.Clear();
-        (_graphs, _collections, _holding, _lag, _claim.Bytes) = (NoGraphs, null, [], 0, 0);
+        _graphs = NoGraphs;
+        _collections = null;
+        _holding = [];
+        _lag = 0;
+        _claim.Bytes = 0;
     }
 
     private static byte[] NameOf(int database, ReadOnlySpan<byte> key) => [(byte)(database >> 8), (byte)database, .. key];
@@ -110,11 +117,13 @@ internal sealed class GraphCache(GraphThresholds thresholds, IGraphFiles? files,
         List<(GraphSource Source, TreeGraph Graph)> followed = [];
         foreach (var source in GraphSource.AllOf(state))
             if (Follow(source, state) is { } graph) followed.Add((source, graph));
-        for (_claim.Bytes = followed.Sum(SurplusOf); _claim.BytesLeft < 0; _claim.Bytes = followed.Sum(SurplusOf))
+        _claim.Bytes = followed.Sum(SurplusOf);
+        while (_claim.BytesLeft < 0)
         {
             var largest = followed.MaxBy(SurplusOf);
             largest.Graph.Save();
             followed.Remove(largest);
+            _claim.Bytes = followed.Sum(SurplusOf);
         }
 
         return followed;

@@ -27,7 +27,9 @@ internal static class GraphFile
     /// <summary>Describes a graph that has a live node.</summary>
     public static GraphSummary SummaryOf(HnswGraph graph)
     {
-        var (liveCount, live, samples) = (graph.Count - graph.DeadCount, 0L, new List<ulong>());
+        var liveCount = graph.Count - graph.DeadCount;
+        var live = 0L;
+        var samples = new List<ulong>();
         foreach (var node in graph.Nodes)
         {
             if (node is not { IsDead: false }) continue;

@@ -34,8 +34,14 @@ internal sealed class NeighbourSearch
     /// <summary>An element that is further away is no result.</summary>
     private double _bound;
 
-    private NeighbourSearch(GraphVersion version, Tree tree, NeighbourQuery query, WorkBudget budget) =>
-        (_version, _tree, _query, _budget, _bound) = (version, tree, query, budget, query.Radius ?? double.PositiveInfinity);
+    private NeighbourSearch(GraphVersion version, Tree tree, NeighbourQuery query, WorkBudget budget)
+    {
+        _version = version;
+        _tree = tree;
+        _query = query;
+        _budget = budget;
+        _bound = query.Radius ?? double.PositiveInfinity;
+    }
 
     /// <summary>
     /// Returns the results, the nearest first. Returns null if the caller should scan instead: if that is about as fast, or if the graph

@@ -52,7 +52,10 @@ internal sealed class TreeGraph
 
     public TreeGraph(HnswGraph empty, Tree tree, GraphThresholds thresholds, SavedGraphs? saved)
     {
-        (_graph, _latest, Thresholds, _saved) = (empty, tree, thresholds, saved);
+        _graph = empty;
+        _latest = tree;
+        Thresholds = thresholds;
+        _saved = saved;
         (_pass, _followed) = (Open(tree), tree);
     }
 
@@ -129,9 +132,20 @@ internal sealed class TreeGraph
         }
 
         var weight = 1 + (Space.VectorBytes / OrdinaryVectorBytes);
-        for (_workLeft += work; _workLeft > 0 && _pass.MoveNext(); _workLeft -= weight * _pass.Current)
+        _workLeft += work;
+        while (_workLeft > 0 && _pass.MoveNext())
+        {
             _sincePassBegan.Work += _pass.Current;
-        if (_workLeft > 0) (_pass, _workLeft, _replacedPageBytes) = (null, 0, 0);
+            _workLeft -= weight * _pass.Current;
+        }
+
+        if (_workLeft > 0)
+        {
+            _pass = null;
+            _workLeft = 0;
+            _replacedPageBytes = 0;
+        }
+
         return true;
     }
 
@@ -144,7 +158,9 @@ internal sealed class TreeGraph
         foreach (var work in match?.Compare() ?? []) yield return work;
         if (match is not null && _saved!.Load(match, owner: this) is { } loaded)
         {
-            (_graph, pending, _removedNodeBytes) = (loaded, [], match.SurplusOf(loaded.Count));
+            _graph = loaded;
+            pending = [];
+            _removedNodeBytes = match.SurplusOf(loaded.Count);
             foreach (var work in Attach(tree, pending).Concat(GraphRepair.Run(loaded))) yield return work;
         }
 

@@ -86,10 +86,17 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
 
             tree = edit.ApplyTo(tree);
             content[IndexTree.Stems] = forms.ApplyTo(content[IndexTree.Stems]);
-            (_changes[_nextTree], _work, work) = (null, _work - changes.Work, work - changes.Work);
+            _changes[_nextTree] = null;
+            _work -= changes.Work;
+            work -= changes.Work;
         }
 
-        if (IsEmpty) (_nextTree, _bytes, _copiedBytes) = (0, 0, 0);
+        if (IsEmpty)
+        {
+            _nextTree = 0;
+            _bytes = 0;
+            _copiedBytes = 0;
+        }
     }
 
     private bool Exceeds(double share) => _work > share * WorkMax || _bytes > share * workspace.BatchBytes

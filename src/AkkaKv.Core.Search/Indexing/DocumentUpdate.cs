@@ -115,7 +115,9 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
     /// <summary>Reads the values of both versions. Returns false if that must wait for a higher <see cref="ReadingLimit"/>.</summary>
     private bool TryRead(CollectionItem? before, CollectionItem? after, ref long work, out string? failure)
     {
-        (_scratch, _field, _change) = (workspace.RentScratch(), -1, 0);
+        _scratch = workspace.RentScratch();
+        _field = -1;
+        _change = 0;
         if (_id != 0) Invariant.Holds(Before.Read(Definition, before!, Limit.Work) is null || Before.IsCutShort);
         failure = after is null || Before.IsCutShort ? null : After.Read(Definition, after, Limit.Work);
         _unread = Before.IsCutShort || After.IsCutShort ? (before, after) : null;

@@ -84,7 +84,9 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         foreach (var alias in aliases)
             if (table.Resolve(alias) is { IsFound: true } index) published[alias] = published[NameTree.At(index)];
 
-        (All, _published, _source) = (all, published.Dictionary, (definitions, databases.First.Table));
+        All = all;
+        _published = published.Dictionary;
+        _source = (definitions, databases.First.Table);
         DropUnlisted();
         return true;
     }

@@ -59,7 +59,10 @@ internal sealed class IndexLedger(Databases databases)
     {
         _allowance = Allowance;
         (_entry, _isBulk) = (entry, isBulk);
-        (_unpaid, _hasPaidDebt, _elements, _queriedBytes) = (-_allowance, false, 0, 0);
+        _unpaid = -_allowance;
+        _hasPaidDebt = false;
+        _elements = 0;
+        _queriedBytes = 0;
         _queried.Clear();
         ForgetWrites();
     }
@@ -79,7 +82,9 @@ internal sealed class IndexLedger(Databases databases)
     /// <param name="indexes">The indexes with a prefix of the key. Replicas differ in the dropped ones among them.</param>
     public void AddWrite(KeyTable table, List<LiveIndex> indexes, Item? old, Item? item)
     {
-        var (count, before, after) = (0, 0L, 0L);
+        var count = 0;
+        var before = 0L;
+        var after = 0L;
         foreach (var index in indexes)
         {
             var type = index.Definition.KeyType;

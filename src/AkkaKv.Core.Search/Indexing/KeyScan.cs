@@ -25,7 +25,9 @@ internal sealed class KeyScan
 
     public KeyScan(IndexContent content, KeyTable table, IndexWorkspace workspace)
     {
-        (_content, _table, _batch) = (content, table, new BatchWriter(content, workspace));
+        _content = content;
+        _table = table;
+        _batch = new BatchWriter(content, workspace);
         _update = new DocumentUpdate(content, _batch, workspace);
     }
 

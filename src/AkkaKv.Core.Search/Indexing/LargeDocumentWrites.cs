@@ -57,7 +57,9 @@ internal sealed class LargeDocumentWrites
     /// <param name="isLarge">True in a large command (rule R27).</param>
     public long Measure(LogIndex entry, bool isLarge)
     {
-        var (weight, work, workMax) = (0L, 0L, ComparingWorkMax * (isLarge ? LargeFactor : 1));
+        var weight = 0L;
+        var work = 0L;
+        var workMax = ComparingWorkMax * (isLarge ? LargeFactor : 1);
         foreach (var ((table, hash, key), original) in _originals)
         {
             var item = table.Find(key, hash, ItemAccess.View);

@@ -49,8 +49,12 @@ internal sealed class LiveIndex
 
     public LiveIndex(byte[] encoded, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
     {
-        (Encoded, Definition, _table) = (encoded, DefinitionCodec.Decode(encoded)!, table);
-        (_writer, _workspace, _readers) = (new TreeWriter(workspace.Pages), workspace, readers);
+        Encoded = encoded;
+        Definition = DefinitionCodec.Decode(encoded)!;
+        _table = table;
+        _writer = new TreeWriter(workspace.Pages);
+        _workspace = workspace;
+        _readers = readers;
         Weight = new IndexingWeight(Definition);
         Discard();
     }
@@ -177,7 +181,13 @@ internal sealed class LiveIndex
     {
         var start = BeginWork(work);
         _scan?.Continue(ref work, mayAdvance: false);
-        for (_update.Continue(ref work); work > 0 && _queue is not null; _update.Continue(ref work)) BeginNext(ref work);
+        _update.Continue(ref work);
+        while (work > 0 && _queue is not null)
+        {
+            BeginNext(ref work);
+            _update.Continue(ref work);
+        }
+
         EndWork(start - work);
     }
 
@@ -218,7 +228,11 @@ internal sealed class LiveIndex
     {
         Withdraw();
         Withdrawn?.OnDiscarded();
-        (_isBuilt, _queue, _hidden, _queuedGrowth, _scratchBytes) = (false, null, null, 0, 0);
+        _isBuilt = false;
+        _queue = null;
+        _hidden = null;
+        _queuedGrowth = 0;
+        _scratchBytes = 0;
         Content = new IndexContent(Definition);
         _contentBytes = _emptyBytes = Content.HeapBytes;
         _update = NewUpdate();

@@ -41,7 +41,12 @@ internal sealed class PrefixTree<T>
         var count = node.Values.Count;
         node.Values.Remove(value);
         _joined.Clear();
-        for (; node.IsEmpty && parents.TryPop(out var parent); node = parent) parent.Children.Remove(node.Label[0]);
+        while (node.IsEmpty && parents.TryPop(out var parent))
+        {
+            parent.Children.Remove(node.Label[0]);
+            node = parent;
+        }
+
         return count;
     }
 

@@ -30,8 +30,13 @@ internal sealed class ReaderGuard(Databases databases)
         if (_indexes.Count == 0) return;
         Measure(isExact: false);
         if (_claim.BytesLeft >= 0) return;
-        for (Measure(isExact: true); _claim.BytesLeft < 0; Measure(isExact: true))
-            _indexes.MaxBy(index => index.Withdrawn!.Bytes + BytesOf(index.Withdrawn.Table))!.Withdrawn!.ReleaseOldest();
+        Measure(isExact: true);
+        while (_claim.BytesLeft < 0)
+        {
+            var largest = _indexes.MaxBy(index => index.Withdrawn!.Bytes + BytesOf(index.Withdrawn.Table))!;
+            largest.Withdrawn!.ReleaseOldest();
+            Measure(isExact: true);
+        }
     }
 
     private void Measure(bool isExact)

@@ -44,7 +44,9 @@ internal sealed class IndexReader
 
     public IndexReader(IndexSnapshot snapshot, WorkBudget budget)
     {
-        (_snapshot, Budget, Content) = (snapshot, budget, snapshot.Content!);
+        _snapshot = snapshot;
+        Budget = budget;
+        Content = snapshot.Content!;
         if (CountDue(Content[IndexTree.FieldExpiries]) is > 0 and var hashes) Content = WithoutExpiredFields(hashes);
         var keys = CountDue(Content[IndexTree.Expiries]);
         if (keys == 0 || !budget.Visit(keys * SortCost)) return;

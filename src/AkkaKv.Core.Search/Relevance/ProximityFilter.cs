@@ -30,7 +30,9 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
 
     public List<long> Filter(List<long> ids)
     {
-        var (matches, values, documents) = (new List<long>(), new DocumentValues(), new IdCursor(reader.Content.Documents));
+        var matches = new List<long>();
+        var values = new DocumentValues();
+        var documents = new IdCursor(reader.Content.Documents);
         Predicate<IndexField> isSearched = _words.IsIn;
         for (var i = 0; i < ids.Count && reader.Budget.Visit(IndexReader.SeekCost + _positions.Length); i++)
         {
@@ -50,8 +52,11 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
         foreach (var field in reader.Definition.Fields)
         {
             var values = document.Of(field);
-            for (; Varint.TryReadBytes(ref values, out var text); position += values.IsEmpty ? 0 : ValueGap)
+            while (Varint.TryReadBytes(ref values, out var text))
+            {
                 if (Matches(field, text, ref position)) return true;
+                if (!values.IsEmpty) position += ValueGap;
+            }
 
             // Words that must be adjacent must be in one field. Otherwise the fields follow each other, as in Redis.
             if (proximity.Slop == 0) position++;

@@ -30,7 +30,9 @@ internal sealed class Scores : ISortKey
         (Reader, _textFields) = (reader, [.. reader.Definition.Fields.Where(static field => field.Kind == FieldKind.Text)]);
         var cost = IndexReader.CostOfVisiting(ids.Count, content.Documents.Count) + ((2L + _textFields.Length) * ids.Count);
         _ids = budget.Visit(cost + reader.Definition.Fields.Count) && budget.Allocate((long)DocumentBytes * ids.Count) ? ids : [];
-        (_sums, _documents, _frequencies) = (new double[_ids.Count], new (double, double)[_ids.Count], new double[_ids.Count]);
+        _sums = new double[_ids.Count];
+        _documents = new (double, double)[_ids.Count];
+        _frequencies = new double[_ids.Count];
         var words = _textFields.Sum(field => field.Weight * content.WordCounts[field.Ordinal]);
         _scorer = new Scorer(options.Scorer, content.Documents.Count, words / content.Documents.Count);
 

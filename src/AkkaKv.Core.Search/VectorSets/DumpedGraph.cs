@@ -24,12 +24,17 @@ internal sealed class DumpedGraph
     public DumpedGraph(VectorSetValue set)
     {
         var (count, orders) = ((int)set.Elements.Count, OrdersOf(set.Format));
-        (_format, _values, _links, _degrees) = (set.Format, new ReadOnlyMemory<byte>[count], new int[count][], new byte[count]);
+        _format = set.Format;
+        _values = new ReadOnlyMemory<byte>[count];
+        _links = new int[count][];
+        _degrees = new byte[count];
         var cursor = set.Elements.First;
         for (var node = 0; node < count; node++, cursor.MoveNext())
             (_values[node], _links[node]) = (cursor.ValueMemory, new int[2 * orders]);
 
-        var (random, sorted, axes) = (new DeterministicRandom(seed: 1), new long[count], new int[2 * HashBits]);
+        var random = new DeterministicRandom(seed: 1);
+        var sorted = new long[count];
+        var axes = new int[2 * HashBits];
         for (var order = 0; order < orders; order++)
         {
             foreach (ref var axis in axes.AsSpan()) axis = (int)random.NextBelow(_format.Dimensions);

@@ -32,7 +32,9 @@ internal readonly record struct Projection(int Inputs, int Outputs, Tree Rows)
                 (sums[i - bit], sums[i]) = (sums[i - bit] + sums[i], sums[i - bit] - sums[i]);
         }
 
-        var (result, magnitude, isStandard) = (new float[Outputs], Magnitude, IsStandard);
+        var result = new float[Outputs];
+        var magnitude = Magnitude;
+        var isStandard = IsStandard;
         for (var i = 0; i < result.Length; i++)
             result[i] = !isStandard && TryGetStored(i, out var row) ? VectorKernels.Dot(row, vector) : (float)(sums[i] * magnitude);
         return result;

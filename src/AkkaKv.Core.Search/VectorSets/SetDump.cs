@@ -38,7 +38,9 @@ internal static class SetDump
 
     public static void Write(VectorSetValue set, ModuleWriter fields)
     {
-        var (format, projection, graph) = (set.Format, set.Header.Projection, new DumpedGraph(set));
+        var format = set.Format;
+        var projection = set.Header.Projection;
+        var graph = new DumpedGraph(set);
         var hasAttributes = set.Header.AttributeCount > 0;
         fields.WriteInteger(format.Dimensions);
         fields.WriteInteger(set.Elements.Count);
@@ -72,7 +74,10 @@ internal static class SetDump
     /// <summary>Reads a set, and ignores its graph. The result is meaningless after a failure.</summary>
     public static VectorSetValue Read(ref ModuleReader fields, int version)
     {
-        var (dimensions, count, options, flags) = (fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger(), fields.ReadInteger());
+        var dimensions = fields.ReadInteger();
+        var count = fields.ReadInteger();
+        var options = fields.ReadInteger();
+        var flags = fields.ReadInteger();
         var inputs = (flags & HasProjection) == 0 ? 0 : fields.ReadInteger();
         var format = new SetFormat(
             int.CreateSaturating(dimensions), (Quantization)(byte)options, int.CreateSaturating(options >> 8), SetFormat.EfDefault);

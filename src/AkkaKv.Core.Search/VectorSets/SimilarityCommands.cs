@@ -142,7 +142,9 @@ internal sealed class VLinks() : VectorSetRead(
             return null;
         }
 
-        var (key, count, hasScores) = (cursor.KeyMemory, 2 * set.Format.Links, x.Count == 4);
+        var key = cursor.KeyMemory;
+        var count = 2 * set.Format.Links;
+        var hasScores = x.Count == 4;
         var query = new SimilarityQuery(set.MemberAt(cursor).Vector.ToArray()) { Count = count + 1 };
         var links = query.Scan(set, budget).Where(match => !match.Key.Span.SequenceEqual(key.Span)).Take(count).ToList();
         x.Reply.Array(1);

@@ -54,7 +54,10 @@ internal sealed class VAdd() : VectorSetOperation(
         if (isReduced && !VectorArgument.TryReadPositive(arguments[3], vector.Length, out reduced)) return VectorArgument.Invalid;
         if (at == arguments.Count) return Errors.WrongNumberOfArguments(Name);
 
-        var (quantization, links, ef, attributesAt) = (Quantization.Int8, (long)SetFormat.LinksDefault, (long)SetFormat.EfDefault, 0);
+        var quantization = Quantization.Int8;
+        var links = (long)SetFormat.LinksDefault;
+        var ef = (long)SetFormat.EfDefault;
+        var attributesAt = 0;
         for (var i = at + 1; i < arguments.Count; i++)
         {
             var hasValue = i + 1 < arguments.Count;

@@ -14,6 +14,8 @@ public sealed record Selector
     /// <summary>The maximum length of a pattern.</summary>
     public const int PatternBytesMax = Glob.ShortPatternBytesMax;
 
+    internal const string SyntaxError = "Syntax error";
+
     /// <summary>The maximum number of command rules, of key patterns and of channel patterns.</summary>
     private const int RulesMax = 1024;
 
@@ -85,26 +87,34 @@ public sealed record Selector
     /// <summary>
     /// Adds a rule. Returns an empty string on success, null for a syntax error, and otherwise the reason for the failure.
     /// </summary>
-    public string? TryAdd(string rule, out Selector changed)
+    public string? TryAdd(string rule, out Selector changed) => Add(rule, out changed) switch
+    {
+        null => "",
+        SyntaxError => null,
+        var reason => reason,
+    };
+
+    /// <summary>Adds a rule. Returns the reason for a failure; null on success.</summary>
+    internal string? Add(string rule, out Selector changed)
     {
         changed = this;
         switch (rule.ToLowerInvariant())
         {
-            case "allcommands": return TryAdd("+@all", out changed);
-            case "nocommands": return TryAdd("-@all", out changed);
-            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)] }; return "";
-            case "resetkeys": changed = this with { Keys = [] }; return "";
-            case "allchannels" or "&*": changed = this with { Channels = [NamePattern.All] }; return "";
-            case "resetchannels": changed = this with { Channels = [] }; return "";
+            case "allcommands": return Add("+@all", out changed);
+            case "nocommands": return Add("-@all", out changed);
+            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)] }; return null;
+            case "resetkeys": changed = this with { Keys = [] }; return null;
+            case "allchannels" or "&*": changed = this with { Channels = [NamePattern.All] }; return null;
+            case "resetchannels": changed = this with { Channels = [] }; return null;
         }
 
-        if (rule.Length == 0 || rule.Length > PatternBytesMax) return null;
+        if (rule.Length == 0 || rule.Length > PatternBytesMax) return SyntaxError;
         return rule[0] switch
         {
-            '+' or '-' => TryAddCommand(rule, out changed),
-            '~' or '%' => TryAddKeys(rule, out changed),
-            '&' => TryAddChannels(rule[1..], out changed),
-            _ => null,
+            '+' or '-' => AddCommand(rule, out changed),
+            '~' or '%' => AddKeys(rule, out changed),
+            '&' => AddChannels(rule[1..], out changed),
+            _ => SyntaxError,
         };
     }
 
@@ -162,8 +172,9 @@ public sealed record Selector
     {
         if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyRights.Both)) return null;
         var (steps, all) = (StepsMax, command.PermissionsIn(arguments));
-        var (first, last, target) =
-            (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments), command.Keys.DestinationIn(arguments));
+        var first = command.Keys.FirstIn(arguments);
+        var last = command.Keys.LastIn(arguments);
+        var target = command.Keys.DestinationIn(arguments);
         for (var i = first; i <= last && i < arguments.Count; i += command.Keys.Step)
             if (!AllowsKey(arguments[i], command.PermissionsFor(i == first, i == last, all), ref steps)) return Deny(arguments[i]);
         if (target > 0 && !AllowsKey(arguments[target], KeyRights.Write, ref steps)) return Deny(arguments[target]);
@@ -191,19 +202,19 @@ public sealed record Selector
         $"Adding a pattern after the * pattern (or the '{all}' flag) is not valid and does not have any effect. "
         + $"Try '{reset}' to start with an empty list of {list}";
 
-    private string? TryAddCommand(string text, out Selector changed)
+    private string? AddCommand(string text, out Selector changed)
     {
         changed = this;
         if (CommandRule.Parse(text) is not { } rule) return "Unknown command or category name in ACL";
         if (Commands.Length >= RulesMax) return TooMany;
         changed = this with { Commands = [.. Commands.Where(old => !old.IsReplacedBy(rule)), rule] };
-        return "";
+        return null;
     }
 
-    private string? TryAddKeys(string text, out Selector changed)
+    private string? AddKeys(string text, out Selector changed)
     {
         changed = this;
-        if (KeyPattern.Parse(text) is not { } pattern) return null;
+        if (KeyPattern.Parse(text) is not { } pattern) return SyntaxError;
         if (AllowsAllKeys(KeyRights.Both)) return NoEffect("allkeys", "resetkeys", "patterns");
         if (Keys.Length >= RulesMax) return TooMany;
         var known = Keys.FirstOrDefault(old => old.Pattern.Text == pattern.Pattern.Text);
@@ -213,15 +224,15 @@ public sealed record Selector
                 ? Keys.Add(pattern)
                 : Keys.Replace(known, new KeyPattern(known.Pattern, known.Rights | pattern.Rights)),
         };
-        return "";
+        return null;
     }
 
-    private string? TryAddChannels(string pattern, out Selector changed)
+    private string? AddChannels(string pattern, out Selector changed)
     {
         changed = this;
         if (AllowsAllChannels) return NoEffect("allchannels", "resetchannels", "channels");
         if (Channels.Length >= RulesMax) return TooMany;
         if (!Channels.Any(old => old.Text == pattern)) changed = this with { Channels = Channels.Add(new NamePattern(pattern)) };
-        return "";
+        return null;
     }
 }

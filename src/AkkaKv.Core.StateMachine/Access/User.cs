@@ -38,8 +38,12 @@ public sealed record User(string Name)
     public ImmutableArray<Selector> Selectors
     {
         get;
-        private init => (field, IsUnrestricted, KeyPatternCount) =
-            (value, value.Any(static selector => selector.AllowsAll), value.Sum(static selector => selector.Keys.Length));
+        private init
+        {
+            field = value;
+            IsUnrestricted = value.Any(static selector => selector.AllowsAll);
+            KeyPatternCount = value.Sum(static selector => selector.Keys.Length);
+        }
     } = [Selector.None];
 
     /// <summary>The number of key patterns in all selectors, which bounds the work of checking one key.</summary>
@@ -139,13 +143,14 @@ public sealed record User(string Name)
     /// <summary>Applies ACL SETUSER rules as the servers of a feature level do.</summary>
     internal string? Change(IEnumerable<string> rules, Features level, out User changed)
     {
-        (changed, var user) = (this, this);
+        changed = this;
+        var user = this;
         foreach (var rule in rules)
         {
             var problem = rule.AsSpan().ContainsAnyInRange('\0', ' ') && rule[0] != '('
-                ? "Syntax error"
+                ? Selector.SyntaxError
                 : user.Add(level.HasModuleCategories ? rule : LegacyCategories.Hide(rule), out user);
-            if (problem is null or { Length: > 0 }) return $"Error in ACL SETUSER modifier '{rule}': {problem ?? "Syntax error"}";
+            if (problem is not null) return $"Error in ACL SETUSER modifier '{rule}': {problem}";
         }
 
         changed = user;
@@ -173,21 +178,19 @@ public sealed record User(string Name)
         return line.Append(selector.CommandsText);
     }
 
-    /// <summary>
-    /// Applies one rule. Returns an empty string on success, null for a syntax error, and otherwise the reason for the failure.
-    /// </summary>
+    /// <summary>Applies one rule. Returns the reason for a failure; null on success.</summary>
     private string? Add(string rule, out User changed)
     {
         changed = this;
         switch (rule.ToLowerInvariant())
         {
-            case "on": changed = this with { IsEnabled = true }; return "";
-            case "off": changed = this with { IsEnabled = false }; return "";
-            case "nopass": changed = this with { NeedsNoPassword = true, Passwords = [] }; return "";
-            case "resetpass": changed = this with { NeedsNoPassword = false, Passwords = [] }; return "";
-            case "clearselectors": changed = this with { Selectors = [Selectors[0]] }; return "";
-            case "reset": changed = new User(Name); return "";
-            case "sanitize-payload" or "skip-sanitize-payload": return ""; // RESTORE payloads are always validated.
+            case "on": changed = this with { IsEnabled = true }; return null;
+            case "off": changed = this with { IsEnabled = false }; return null;
+            case "nopass": changed = this with { NeedsNoPassword = true, Passwords = [] }; return null;
+            case "resetpass": changed = this with { NeedsNoPassword = false, Passwords = [] }; return null;
+            case "clearselectors": changed = this with { Selectors = [Selectors[0]] }; return null;
+            case "reset": changed = new User(Name); return null;
+            case "sanitize-payload" or "skip-sanitize-payload": return null; // RESTORE payloads are always validated.
         }
 
         switch (rule)
@@ -198,12 +201,12 @@ public sealed record User(string Name)
                 if (Selectors.Length == SelectorsMax) return "Too many selectors";
                 var inner = Selector.None;
                 foreach (var part in rule[1..^1].Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                    if (inner.TryAdd(part, out inner) is var error and not "") return error;
+                    if (inner.Add(part, out inner) is { } error) return error;
                 changed = this with { Selectors = Selectors.Add(inner) };
-                return "";
+                return null;
         }
 
-        var problem = Selectors[0].TryAdd(rule, out var root);
+        var problem = Selectors[0].Add(rule, out var root);
         changed = this with { Selectors = Selectors.SetItem(0, root) };
         return problem;
     }
@@ -219,6 +222,6 @@ public sealed record User(string Name)
         if (rule[0] == '#' && !isKnown && Passwords.Length == PasswordsMax) return "Too many passwords";
         if (rule[0] == '!') changed = this with { Passwords = Passwords.Remove(hash) };
         else changed = this with { NeedsNoPassword = false, Passwords = isKnown ? Passwords : Passwords.Add(hash) };
-        return "";
+        return null;
     }
 }

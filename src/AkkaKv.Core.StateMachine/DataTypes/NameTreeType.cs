@@ -30,7 +30,9 @@ internal abstract class NameTreeType(ItemType code, string name, KeyEvents event
     public sealed override DecodedCollection Decode(DumpType encoding, ReadOnlySpan<byte> content, DumpLimits limits, long now)
     {
         var elements = new DumpedElements(encoding, Code, content, limits);
-        var (names, times, bytes) = (new NameTreeBuilder(), new NameTreeBuilder(), 0L);
+        var names = new NameTreeBuilder();
+        var times = new NameTreeBuilder();
+        var bytes = 0L;
         Span<byte> time = stackalloc byte[sizeof(long)];
         while (elements.MoveNext())
         {

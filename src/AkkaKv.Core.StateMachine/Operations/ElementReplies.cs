@@ -112,7 +112,9 @@ internal static class ElementReplies
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (int Elements, int Read, int Written) WriteShortBulks(ReadOnlySpan<byte> page, int countMax, int skip, Span<byte> buffer)
     {
-        var (left, unread, free) = (countMax, page.Length, buffer.Length);
+        var left = countMax;
+        var unread = page.Length;
+        var free = buffer.Length;
         for (; left > 0 && page.Length >= 2 && page[0] + page[1] is var length and <= RespBytes.ShortBytesMax; left--)
         {
             var element = page[..(2 + length)];

@@ -55,7 +55,9 @@ internal ref struct Execution
 
     private Execution(ApplyContext? log, scoped in ReadContext read, ReplyWriter reply)
     {
-        (Log, IsInLog, Reply) = (log!, log is not null, reply);
+        Log = log!;
+        IsInLog = log is not null;
+        Reply = reply;
         Budget = new CommandBudget(log, reply);
         _read = read;
         _notifier = log?.Databases.Notifier is { HasListeners: true } notifier ? notifier : null;

@@ -17,7 +17,9 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     public StagingArea(AreaImage image, Databases databases)
         : this(image.Id, image.Mode, databases)
     {
-        (Deadline, Offset, Checksum) = (image.Deadline, image.Offset, image.Checksum);
+        Deadline = image.Deadline;
+        Offset = image.Offset;
+        Checksum = image.Checksum;
         _items = new ItemLoader(databases) { Open = image.OpenItem };
     }
 
@@ -97,7 +99,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         x.Budget.ChargeBytes(RecordFormat.RecordCost + record.Length);
         var kind = (RecordKind)record[0];
         var body = record[1..];
-        if (kind == RecordKind.Elements != _items.Open is not null) return "a collection has too many or too few elements";
+        var expectsElements = _items.Open is not null;
+        if (expectsElements != (kind == RecordKind.Elements)) return "a collection has too many or too few elements";
         return kind switch
         {
             RecordKind.Item => _items.Begin(ref x, body),

@@ -145,7 +145,9 @@ public sealed partial class KeyValueState
     internal void MarkAllPending(LogIndex last, KeyValueState marked)
     {
         MarkAllPending(last);
-        (_lastLarge, _usersPending, _lastLogTimestamp) = (marked._lastLarge, marked._usersPending, marked._lastLogTimestamp);
+        _lastLarge = marked._lastLarge;
+        _usersPending = marked._usersPending;
+        _lastLogTimestamp = marked._lastLogTimestamp;
     }
 
     /// <summary>Records that the entries after <paramref name="last"/>, none of them applied, were removed from the log.</summary>

@@ -61,7 +61,9 @@ internal static class ReducerSyntax
         if (!list.TryTake("FIELDS"u8)) return null;
         var names = list.TryTake("*"u8) ? null : AggregateOptions.ReadNames(ref list);
         if (names is [[(byte)'*']]) names = null;
-        var (keys, range, isDistinct) = (new List<(byte[] Name, bool IsDescending)>(), RowRange.All, false);
+        var keys = new List<(byte[] Name, bool IsDescending)>();
+        var range = RowRange.All;
+        var isDistinct = false;
         while (true)
         {
             if (list.TryTake("DISTINCT"u8)) isDistinct = true;

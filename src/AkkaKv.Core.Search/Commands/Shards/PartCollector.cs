@@ -62,7 +62,9 @@ internal sealed class PartCollector
         if (Index is null || !Index.Name.SequenceEqual(index.Name) || !Index.Index.Encoded.SequenceEqual(index.Index.Encoded))
         {
             _parts.Clear();
-            (Index, _missing, Bytes) = (index, SlotSet.All, 0);
+            Index = index;
+            _missing = SlotSet.All;
+            Bytes = 0;
         }
 
         // A missing slot may be at the target of its move before this server knows that.
@@ -87,7 +89,9 @@ internal sealed class PartCollector
         // A slot that has moved between the reads of two shards is in both parts.
         if (slots.IsEmpty || !slots.Except(_missing).IsEmpty) return;
         _parts.Add((shard, part.Rest));
-        (_missing, Bytes, _stalledSince) = (_missing.Except(slots), Bytes + part.Rest.Length, null);
+        _missing = _missing.Except(slots);
+        Bytes += part.Rest.Length;
+        _stalledSince = null;
     }
 
     /// <summary>Ends an incomplete round. Returns when the next begins; null if the client gets <see cref="Error"/>.</summary>

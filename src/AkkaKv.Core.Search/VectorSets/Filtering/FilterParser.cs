@@ -27,7 +27,9 @@ internal static class FilterParser
         var lexer = new FilterLexer(text, budget);
         if (lexer.ReadAll() is not { } tokens) return SyntaxError(lexer.Position < text.Length ? text[lexer.Position..] : text);
 
-        var (steps, waiting, depth) = (new List<FilterToken>(tokens.Count), new Stack<FilterToken>(), 0);
+        var steps = new List<FilterToken>(tokens.Count);
+        var waiting = new Stack<FilterToken>();
+        var depth = 0;
         var followsOperand = false;
         foreach (var token in tokens)
         {

@@ -17,7 +17,9 @@ internal static class HexFloatText
         var (end, exponent) = (text.IndexOfAny("pP"u8), 0);
         if (end >= 0 && !TryParseExponent(text[(end + 1)..], out exponent)) return false;
 
-        var (mantissa, hasDigit, isFraction) = (0L, false, false);
+        var mantissa = 0L;
+        var hasDigit = false;
+        var isFraction = false;
         foreach (var character in end < 0 ? text : text[..end])
         {
             if (character == '.' && !isFraction)

@@ -13,8 +13,12 @@ internal readonly struct ReadContext
     /// <summary>Creates the context of a single-key read whose key has been looked up.</summary>
     public ReadContext(in ReadEnvironment environment, Item? item) => (Inputs, _item) = (environment, item);
 
-    public ReadContext(in ReadEnvironment environment, ReadSet readSet) =>
-        (Inputs, _readSet, State) = (environment, readSet, readSet.State);
+    public ReadContext(in ReadEnvironment environment, ReadSet readSet)
+    {
+        Inputs = environment;
+        _readSet = readSet;
+        State = readSet.State;
+    }
 
     private ReadContext(in ReadEnvironment environment, KeyValueState? state) => (Inputs, State) = (environment, state);
 

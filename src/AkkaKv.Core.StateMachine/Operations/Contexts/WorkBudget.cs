@@ -83,7 +83,12 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     public bool Absorb(WorkBudget step) => Visit(step.Elements + (step.IsExhausted ? 1 : 0));
 
     /// <summary>Hides where an exhausted budget ran out, for a command whose order of work differs between servers.</summary>
-    public void ForgetCause() => (_work, _memoryBytes, HeapBytes) = (_workMax, 0, 0);
+    public void ForgetCause()
+    {
+        _work = _workMax;
+        _memoryBytes = 0;
+        HeapBytes = 0;
+    }
 
     /// <summary>Passes the work on to the command's budget. If it was too much, the command is refused and the result is false.</summary>
     public bool TrySettle(ref CommandBudget command)

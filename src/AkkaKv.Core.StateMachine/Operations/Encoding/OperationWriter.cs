@@ -126,7 +126,9 @@ internal sealed class OperationWriter
     /// <summary>Discards what was written.</summary>
     public void Reset()
     {
-        (Length, Count, _missing) = (0, 0, 0);
+        Length = 0;
+        Count = 0;
+        _missing = 0;
         Replace(null);
     }
 

@@ -51,7 +51,9 @@ internal static class LegacyUserText
 
     private static User? ReadUser(Span<string> words)
     {
-        var (name, isEnabled, needsNoPassword) = (words[0], words[1] == "on", words[2] == "nopass");
+        var name = words[0];
+        var isEnabled = words[1] == "on";
+        var needsNoPassword = words[2] == "nopass";
         words = words[(needsNoPassword ? 3 : 2)..];
         var passwords = ImmutableArray.CreateBuilder<string>();
         for (; words is [['#', .. var hash], ..]; words = words[1..]) passwords.Add(hash);
@@ -78,7 +80,9 @@ internal static class LegacyUserText
 
     private static Selector? ReadSelector(ReadOnlySpan<string> words)
     {
-        var (commands, keys, channels) = (new List<CommandRule>(), new List<KeyPattern>(), new List<NamePattern>());
+        var commands = new List<CommandRule>();
+        var keys = new List<KeyPattern>();
+        var channels = new List<NamePattern>();
         foreach (var word in words)
         {
             if (word is ['+' or '-', ..] && CommandRule.Parse(word) is { } command) commands.Add(command);

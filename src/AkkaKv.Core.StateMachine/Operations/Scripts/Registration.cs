@@ -30,7 +30,10 @@ internal static class Registration
     private static string? Read(in LuaCall call, out RegisteredFunction? function)
     {
         function = null;
-        var (name, callback, flags, description) = (call[0], call[1], 0, (string?)null);
+        var name = call[0];
+        var callback = call[1];
+        var flags = 0;
+        string? description = null;
         if (call.Count is 0 or > 2) return "wrong number of arguments to redis.register_function";
         if (call.Count == 1)
         {

@@ -47,7 +47,9 @@ internal sealed class SwapDb() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var (databases, one, other) = (x.Log.Databases, (int)x.Integer(1), (int)x.Integer(2));
+        var databases = x.Log.Databases;
+        var one = (int)x.Integer(1);
+        var other = (int)x.Integer(2);
         databases.Swap(one, other);
         if ((one == 0) != (other == 0)) ModuleTable.Definitions.OnSwapped(ref x);
         databases.Notifier.AddAll(one);

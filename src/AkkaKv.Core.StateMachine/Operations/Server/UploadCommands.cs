@@ -53,7 +53,9 @@ internal sealed class UploadChunk() : Operation(
     internal override void Run(ref Execution x)
     {
         var (uploads, session) = (x.Log.Sessions.Uploads, x.Log.Session!);
-        var (id, length, offset) = (x.Integer(1), (int)x.Integer(2), (int)x.Integer(4));
+        var id = x.Integer(1);
+        var length = (int)x.Integer(2);
+        var offset = (int)x.Integer(4);
         if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.Allowance.CommandBytes), x.Now))
         {
             x.Reply.Error(length > x.Log.Allowance.CommandBytes ? MemoryErrors.Command : MemoryError);

@@ -81,7 +81,10 @@ internal sealed class ShardDefine() : ShardOperation(
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        var (version, basis, flushedAt, held) = (x.Integer(2), x.Integer(3), x.Integer(4), shard.Definitions);
+        var version = x.Integer(2);
+        var basis = x.Integer(3);
+        var flushedAt = x.Integer(4);
+        var held = shard.Definitions;
         if (shard is { Id: 0, HasDefinitions: true }) return "ERR shard 0 accepts no definitions";
         if (version <= held.Version) return null;
         if (version < held.Offered || (basis != 0 && basis != held.Version)) return Superseded;

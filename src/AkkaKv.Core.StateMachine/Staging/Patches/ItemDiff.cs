@@ -35,7 +35,9 @@ internal static class ItemDiff
             : OfString(old.ValueMemory, current.ValueMemory);
 
         // A patch that keeps no element is never smaller, so no accepted patch empties a collection on the way.
-        var (bytes, wholeBytes, retained) = (0L, BytesOf(current), new List<PatchEdit>());
+        var bytes = 0L;
+        var wholeBytes = BytesOf(current);
+        var retained = new List<PatchEdit>();
         foreach (var edit in edits)
         {
             bytes += edit.Bytes;
@@ -58,7 +60,9 @@ internal static class ItemDiff
 
     private static IEnumerable<PatchEdit> OfCollection(CollectionItem old, CollectionItem current)
     {
-        var (type, elements, auxiliary) = (DataTypeTable.Of(current), current.Elements, AuxiliaryOf(current));
+        var type = DataTypeTable.Of(current);
+        var elements = current.Elements;
+        var auxiliary = AuxiliaryOf(current);
         var edits = type.IsPositional
             ? ListDiff.Between(old.Elements, elements)
             : OfTree(old.Elements, elements, EditKind.Put, EditKind.Remove);

@@ -74,7 +74,10 @@ internal static class ItemPatcher
         Keyspace keyspace, in WriteTarget target, ItemHeader header, ReadOnlySpan<byte> edits, LogIndex version)
     {
         var item = (CollectionItem)target.Item!;
-        var (type, elements, index, writer) = (DataTypeTable.Of(item), item.Elements, item.Index, keyspace.WriterFor(target));
+        var type = DataTypeTable.Of(item);
+        var elements = item.Elements;
+        var index = item.Index;
+        var writer = keyspace.WriterFor(target);
         while (ReceivedEdit.TryTake(ref edits, out var edit))
         {
             var isValid = edit.Kind switch

@@ -16,7 +16,9 @@ internal static class ListDiff
     private static IEnumerable<PatchEdit> EditsOf(Tree old, Tree current, TreeGap gap)
     {
         var (before, after) = (old.At(gap.OldIndex), current.At(gap.Index));
-        var (oldLeft, index, end) = (gap.OldCount, gap.Index, gap.Index + gap.Count);
+        var oldLeft = gap.OldCount;
+        var index = gap.Index;
+        var end = gap.Index + gap.Count;
         while (oldLeft > 0 || index < end)
         {
             if (oldLeft > 0 && index < end && before.Value.SequenceEqual(after.Value))

@@ -96,7 +96,10 @@ internal sealed class Outcomes : IWriteObserver
             if (range.Begin < open) _current.Add(range with { End = open });
         }
 
-        (_next, _lastChange, _hasChanged, _isOpen) = (savepoint.Next, savepoint.LastChange, savepoint.HasChanged, true);
+        _next = savepoint.Next;
+        _lastChange = savepoint.LastChange;
+        _hasChanged = savepoint.HasChanged;
+        _isOpen = true;
         SkipTo(next);
     }
 
@@ -132,7 +135,9 @@ internal sealed class Outcomes : IWriteObserver
         }
 
         _current.Clear();
-        (_next, _lastChange, _isCut) = (0, -1, false);
+        _next = 0;
+        _lastChange = -1;
+        _isCut = false;
     }
 
     /// <summary>

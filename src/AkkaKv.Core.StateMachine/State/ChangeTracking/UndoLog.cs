@@ -57,7 +57,9 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     public Savepoint Begin(Features features)
     {
         var savepoint = new Savepoint(_scopeStart, _runs.Count);
-        (_scopeStart, _chargesAll, IsRecording) = (_changes.Count, features.ChargesTemporaryMemory, true);
+        _scopeStart = _changes.Count;
+        _chargesAll = features.ChargesTemporaryMemory;
+        IsRecording = true;
         _depth++;
         return savepoint;
     }

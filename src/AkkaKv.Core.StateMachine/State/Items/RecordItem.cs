@@ -55,8 +55,15 @@ internal sealed class RecordItem() : Item(hash: 0, LogIndex.Zero)
         SnapshotFormat.ItemHeaderBytes + header.KeyLength + header.ValueLength + (header.Type == ItemType.String ? 0 : sizeof(int));
 
     /// <summary>Points the view at a record. A reader may reuse one instance for all its lookups.</summary>
-    public void Bind(in KeyRecord record, ulong hash, ItemLocation location, Usage usage) =>
-        (_record, Hash, Version, Location, Usage, Stamp) = (record, hash, record.Header.Version, location, usage, default);
+    public void Bind(in KeyRecord record, ulong hash, ItemLocation location, Usage usage)
+    {
+        _record = record;
+        Hash = hash;
+        Version = record.Header.Version;
+        Location = location;
+        Usage = usage;
+        Stamp = default;
+    }
 
     /// <summary>Lets go of the slab, which a view that is kept for reuse would otherwise keep alive.</summary>
     public void Clear() => (_record, Stamp) = (default, default);

@@ -33,7 +33,10 @@ internal sealed class Databases
 
     private Databases(KeyHash hash, OpenViews views, TreeWriter writer, BlockReclaimer reclaimer)
     {
-        (_hash, Views, Writer, Reclaimer) = (hash, views, writer, reclaimer);
+        _hash = hash;
+        Views = views;
+        Writer = writer;
+        Reclaimer = reclaimer;
         UndoLog = new UndoLog(reclaimer);
         Observers = new WriteObservers(Outcomes, Removals);
         First = Open(0);

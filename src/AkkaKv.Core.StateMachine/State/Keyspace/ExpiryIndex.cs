@@ -133,7 +133,9 @@ internal sealed class ExpiryIndex(SlabHeap items)
     {
         while (true)
         {
-            var (first, soonest, soonestDue) = ((index * Arity) + 1, -1, due);
+            var first = (index * Arity) + 1;
+            var soonest = -1;
+            var soonestDue = due;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
                 if (items.DueAt(At(child)) is var childDue && childDue < soonestDue) (soonest, soonestDue) = (child, childDue);

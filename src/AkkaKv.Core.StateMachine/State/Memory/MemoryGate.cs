@@ -112,7 +112,9 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// <summary>Returns false if the command has grown the data too far. It is then rolled back, and has no reply.</summary>
     private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, ref Execution x)
     {
-        var (before, replyStart, savepoint) = (UnboundedBytes(), x.Reply.Length, context.Databases.BeginScope(x.Features));
+        var before = UnboundedBytes();
+        var replyStart = x.Reply.Length;
+        var savepoint = context.Databases.BeginScope(x.Features);
         Apply(operation, large, ref x);
 
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.

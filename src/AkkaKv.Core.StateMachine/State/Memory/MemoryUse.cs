@@ -32,7 +32,9 @@ internal readonly struct MemoryUse
 
     public MemoryUse(KeyValueState state, in MemoryLimits limits)
     {
-        (_state, _limits, Bytes) = (state, limits, state.StoredBytes + limits.LocalBytes);
+        _state = state;
+        _limits = limits;
+        Bytes = state.StoredBytes + limits.LocalBytes;
         var servers = limits.Servers;
         var (max, policy) = state.Settings.Override(new MemoryLimit(servers.Max, limits.Policy));
         (UnweightedMax, Policy) = (Math.Min(max, servers.Heap.DataBytes), policy);

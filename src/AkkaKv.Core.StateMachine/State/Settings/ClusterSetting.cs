@@ -19,8 +19,14 @@ internal sealed class ClusterSetting
     private readonly long _min;
     private readonly long _max;
 
-    private ClusterSetting(string name, long initial, ValueFormat format, long min = 0, long max = long.MaxValue) =>
-        (Name, Default, _format, _min, _max) = (name, initial, format, min, max);
+    private ClusterSetting(string name, long initial, ValueFormat format, long min = 0, long max = long.MaxValue)
+    {
+        Name = name;
+        Default = initial;
+        _format = format;
+        _min = min;
+        _max = max;
+    }
 
     private enum ValueFormat
     {

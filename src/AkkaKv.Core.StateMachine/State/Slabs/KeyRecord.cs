@@ -65,8 +65,12 @@ internal readonly struct KeyRecord
     private readonly byte[] _slab;
     private readonly int _keyStart;
 
-    private KeyRecord(byte[] slab, int offset, in RecordHeader header) =>
-        (_slab, _keyStart, Header) = (slab, offset + header.KeyOffset, header);
+    private KeyRecord(byte[] slab, int offset, in RecordHeader header)
+    {
+        _slab = slab;
+        _keyStart = offset + header.KeyOffset;
+        Header = header;
+    }
 
     [Flags]
     private enum RecordFlags : byte

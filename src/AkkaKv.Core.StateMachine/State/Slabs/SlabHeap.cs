@@ -222,7 +222,9 @@ internal sealed class SlabHeap
     private bool TryLocate(BlockAddress address, out byte[] slab, out int offset, out int bytes)
     {
         var sizeClass = Volatile.Read(ref _classes[address.Class]);
-        (slab, offset, bytes) = ([], 0, sizeClass?.BlockBytes ?? 0);
+        slab = [];
+        offset = 0;
+        bytes = sizeClass?.BlockBytes ?? 0;
         return sizeClass is not null && sizeClass.TryLocate(address.Index, out slab, out offset);
     }
 }

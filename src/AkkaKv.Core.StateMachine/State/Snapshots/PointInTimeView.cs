@@ -108,7 +108,13 @@ internal sealed class PointInTimeView : OldVersionReader
     }
 
     /// <summary>Lets go of the uploads and results once they have been read, because the state soon drops them.</summary>
-    public void ReleaseSessions() => (StagedBytes, Uploads, Sessions, TransientBytes) = ([], [], [], 0);
+    public void ReleaseSessions()
+    {
+        StagedBytes = [];
+        Uploads = [];
+        Sessions = [];
+        TransientBytes = 0;
+    }
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
     public bool IsVisible(Item item) => !item.IsExpired(ExpiryTime) && Shard?.IsLeftover(item.Key) != true;

@@ -157,7 +157,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (_sessionsRestored || !State.Features.HasLargeCommands) throw Damaged("an upload is out of order");
         if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
         var ordinal = payload.TakeByte();
-        var (session, id, deadline) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt64());
+        var session = payload.TakeInt64();
+        var id = payload.TakeInt64();
+        var deadline = payload.TakeInt64();
         var length = payload.TakeInt32();
         if (ordinal >= Limits.ReplicasMax || length < payload.Length || length > Limits.UploadBytesMax)
             throw Damaged("an upload holds an invalid number");

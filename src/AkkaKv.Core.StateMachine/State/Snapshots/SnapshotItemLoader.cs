@@ -59,7 +59,13 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
     {
         var tree = TreeOf(isAuxiliary);
-        if (Discards && tree.Bytes > DiscardedBytesMax) (_elements, _auxiliary, _isIncomplete) = (null, null, true);
+        if (Discards && tree.Bytes > DiscardedBytesMax)
+        {
+            _elements = null;
+            _auxiliary = null;
+            _isIncomplete = true;
+        }
+
         return tree.TryAdd(key, value, isOrdered: !_header.Type.IsPositional) ? null : ElementIsOutOfOrder;
     }
 
@@ -75,7 +81,9 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     {
         var (elements, auxiliary) = (_elements?.Complete() ?? default, _auxiliary?.Complete() ?? default);
         var isIncomplete = _isIncomplete;
-        (_elements, _auxiliary, _isIncomplete) = (null, null, false);
+        _elements = null;
+        _auxiliary = null;
+        _isIncomplete = false;
         if (isIncomplete) return null;
         var sink = SinkFor(_database, _header.Key);
         if (!_header.Type.TryRestoreIndex(elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))

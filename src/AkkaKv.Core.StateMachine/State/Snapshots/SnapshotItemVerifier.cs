@@ -40,7 +40,11 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 
     public void BeginCollection(int database, in CollectionHeader header)
     {
-        (_database, _header, _isInAuxiliary, _hasLongElement, _retainedBytes) = (database, header, false, false, 0);
+        _database = database;
+        _header = header;
+        _isInAuxiliary = false;
+        _hasLongElement = false;
+        _retainedBytes = 0;
         _hash = StateDigest.HashOf(header.Type.Code, header.Key, header.Version, header.ExpireAt);
         _retained = header.AuxiliaryCount > 0 && header.Type.Auxiliary!.RefersToElements ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
@@ -69,7 +73,9 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     public string? AddLongElement(BlockTail element, bool isAuxiliary)
     {
         if (isAuxiliary && !_isInAuxiliary) BeginAuxiliary();
-        (_hash, _retained, _hasLongElement) = (StateDigest.Append(_hash, element.Content.Span), null, true);
+        _hash = StateDigest.Append(_hash, element.Content.Span);
+        _retained = null;
+        _hasLongElement = true;
         return null;
     }
 

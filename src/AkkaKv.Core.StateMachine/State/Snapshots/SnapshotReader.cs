@@ -40,8 +40,12 @@ internal sealed class SnapshotReader
     /// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
     public SnapshotReader(bool loadsItems = true, ItemSink? onItem = null) => _assembler = new(loadsItems, onItem, digest: null);
 
-    private SnapshotReader(StateDigest digest, StateDigest? expected) =>
-        (_digest, _expected, _assembler) = (digest, expected, new(loadsItems: false, onItem: null, digest));
+    private SnapshotReader(StateDigest digest, StateDigest? expected)
+    {
+        _digest = digest;
+        _expected = expected;
+        _assembler = new(loadsItems: false, onItem: null, digest);
+    }
 
     /// <summary>
     /// Creates a reader that needs little memory, and also refuses any item that could not be restored or moved. It yields a metadata-only
@@ -135,7 +139,9 @@ internal sealed class SnapshotReader
             throw new SnapshotDamagedException(_offset, "a block does not match its checksum");
 
         _assembler.ReadBlock((SnapshotBlock)header[0], payload, _offset, _tail);
-        (_offset, _blockBytes, _tail) = (_offset + blockBytes, 0, null);
+        _offset += blockBytes;
+        _blockBytes = 0;
+        _tail = null;
         rest = rest[(int)(blockBytes - tailBytes)..];
         return true;
     }
@@ -148,7 +154,9 @@ internal sealed class SnapshotReader
         if (start.Length >= length || _assembler.FindTail((SnapshotBlock)_buffer[0], start, length) is not { } tail) return;
         var head = length - tail.Length;
         tail.Append(start[head..]);
-        (_tail, _checksum, _bufferLength) = (tail, SnapshotFormat.Checksum(_offset, start), SnapshotFormat.BlockHeaderBytes + head);
+        _tail = tail;
+        _checksum = SnapshotFormat.Checksum(_offset, start);
+        _bufferLength = SnapshotFormat.BlockHeaderBytes + head;
     }
 
     /// <summary>Passes bytes to the tail, and returns those that follow it.</summary>
