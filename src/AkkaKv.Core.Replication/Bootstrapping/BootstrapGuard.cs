@@ -1,11 +1,15 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Keeps a server that has lost its data from founding a second store (R15). An empty directory cannot know its past, so the guard goes by
-/// the <see cref="Claim"/>s of other stores, and by what the operator has allowed. A bootstrap needs the consent of every configured
-/// server, so one guard is enough to prevent it.
+/// Prevents servers that have lost their data from bootstrapping a second store (R15). An emptied data directory looks like a new one, so
+/// the decision depends on the operator's <c>init</c>, and on <see cref="Claim"/>s: messages in which an existing store lists this server's
+/// address. Every configured server must agree to a bootstrap, so one refusal prevents it.
 /// </summary>
-/// <param name="origin">What the host has stored.</param>
+/// <remarks>
+/// A claim may arrive only after a mistaken bootstrap. The new store then <em>yields</em>, which means that it stops serving, unless an
+/// operator has <em>confirmed</em> it by running <c>init</c>, changing its members or adding it to a deployment.
+/// </remarks>
+/// <param name="origin">Whether the store is confirmed or has yielded, as the host has stored it.</param>
 /// <param name="hasDiscardedData">See <see cref="RecoveredReplica.HasDiscardedData"/>.</param>
 internal sealed class BootstrapGuard(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, Acceptor acceptor, RosterView rosters, StoreOrigin origin,
@@ -14,20 +18,20 @@ internal sealed class BootstrapGuard(
     /// <summary>How long one request of <c>init</c> permits a bootstrap. The subcommand repeats it for as long as it runs.</summary>
     public static readonly TimeSpan PermitDuration = TimeSpan.FromSeconds(3);
 
-    /// <summary>Storage that its cluster has contacted this recently is being refilled. It needs no operator, and no bootstrap.</summary>
-    private static readonly TimeSpan RefillTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>For this long after a message from its cluster, an empty server expects to be seeded, and refuses a bootstrap.</summary>
+    private static readonly TimeSpan SeedingTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The minimum interval between notices of claims that change nothing. A claimant repeats itself every second.</summary>
+    /// <summary>The minimum interval between notices of ignored claims. The sender repeats a claim every second.</summary>
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Instant _listensUntil = (settings.ListeningSince ?? clock.Now) + settings.BootstrapDelay;
+    private readonly Instant _awaitsClaimsUntil = (settings.ListeningSince ?? clock.Now) + settings.BootstrapDelay;
 
-    /// <summary>The claim on an empty server. It does not expire, because its claimant may merely have become unreachable.</summary>
+    /// <summary>The claim on an empty server. It does not expire, because its sender may merely have become unreachable.</summary>
     private Claim? _claim;
 
     private Instant _permittedUntil = Instant.LongAgo;
     private Instant _forcedUntil = Instant.LongAgo;
-    private Instant _refilledUntil = Instant.LongAgo;
+    private Instant _expectsSeedingUntil = Instant.LongAgo;
     private Instant _nextNoticeAt = Instant.LongAgo;
     private string? _reportedReason;
 
@@ -50,8 +54,8 @@ internal sealed class BootstrapGuard(
         {
             var now = clock.Now;
             var isAllowed = rules.BootstrapsWithoutInit(settings.Bootstrap) || rules.IsPermitted(now, _permittedUntil);
-            var isClaimed = rules.PreventsBootstrap(_claim) || HasDiscardedData || now < _refilledUntil;
-            return now < _forcedUntil || (isAllowed && rules.HasListened(now, _listensUntil) && !isClaimed);
+            var isClaimed = rules.PreventsBootstrap(_claim) || HasDiscardedData || now < _expectsSeedingUntil;
+            return now < _forcedUntil || (isAllowed && rules.HasListened(now, _awaitsClaimsUntil) && !isClaimed);
         }
     }
 
@@ -65,15 +69,15 @@ internal sealed class BootstrapGuard(
     public string? Reason => Stage switch
     {
         StoreStage.Yielded => BootstrapReasons.Yielded(origin.YieldedTo!),
-        _ when clock.Now < _refilledUntil => null,
+        _ when clock.Now < _expectsSeedingUntil => null,
         StoreStage.Claimed or StoreStage.Empty when JoinProblem is { } problem => BootstrapReasons.CannotJoin(problem, _claim),
-        StoreStage.Claimed => Obstacle,
+        StoreStage.Claimed => InitRefusal,
         StoreStage.Empty => BootstrapReasons.Empty(settings.Bootstrap),
         _ => null,
     };
 
     /// <summary>Why only <c>init --force</c> lets this empty server bootstrap; null if nothing shows that a store exists.</summary>
-    private string? Obstacle => _claim is not null ? BootstrapReasons.Claimed(_claim, settings.Bootstrap)
+    private string? InitRefusal => _claim is not null ? BootstrapReasons.Claimed(_claim, settings.Bootstrap)
         : HasDiscardedData ? BootstrapReasons.Discarded(hasPeers: rosters.Committed.Members.Length > 1)
         : null;
 
@@ -82,7 +86,7 @@ internal sealed class BootstrapGuard(
     {
         if (acceptor.Mode != StoreMode.Voter)
         {
-            // The claim that gives the most exact advice is retained.
+            // Keep the claim from which the operator gets the most specific instructions.
             if (_claim is null || Rank(claim) < Rank(_claim)) _claim = claim;
             return false;
         }
@@ -94,7 +98,7 @@ internal sealed class BootstrapGuard(
             return true;
         }
 
-        // A claimant that names no cluster may be a member that this server has not heard of yet.
+        // A claim without a cluster id may come from a member that this server has not heard of yet.
         if (clock.Now < _nextNoticeAt || (claim.Cluster == ClusterId.None && origin.IsConfirmed)) return false;
         _nextNoticeAt = clock.Now + NoticeInterval;
         ready.Notices.Add(new Notice.ClaimIgnored(claim));
@@ -109,7 +113,8 @@ internal sealed class BootstrapGuard(
         var hasSameServers = message.Configuration == settings.Configuration;
         if (acceptor.Mode != StoreMode.Voter && hasSameServers)
         {
-            // A bootstrap needs the claimant's consent too, so this need not outlast it. An interrupted one can then be retried.
+            // The sender is a configured server, and itself prevents a bootstrap while it has data. Its claim may therefore expire,
+            // which allows an interrupted bootstrap to be retried.
             OnLeader();
             return false;
         }
@@ -119,7 +124,7 @@ internal sealed class BootstrapGuard(
         return OnClaim(new Claim(ClaimKind.Member, message.Claimant, message.Cluster, isProven));
     }
 
-    /// <summary>Takes a message that names a cluster as an unproven claim on an empty server. Older releases make no other.</summary>
+    /// <summary>On an empty server, treats any message with a cluster id as an unproven claim. Older releases send no claims.</summary>
     public void OnContact(ClusterId cluster, ulong configuration)
     {
         if (acceptor.Mode == StoreMode.Voter || cluster == ClusterId.None) return;
@@ -135,7 +140,7 @@ internal sealed class BootstrapGuard(
             return Reason;
         }
 
-        if (!isForced && Obstacle is { } obstacle) return obstacle;
+        if (!isForced && InitRefusal is { } refusal) return refusal;
         _permittedUntil = clock.Now + PermitDuration;
         if (isForced) _forcedUntil = _permittedUntil;
         return null;
@@ -150,10 +155,10 @@ internal sealed class BootstrapGuard(
     /// <summary>Records that the leader of an existing cluster has reached this server.</summary>
     public void OnLeader()
     {
-        if (acceptor.Mode != StoreMode.Voter) _refilledUntil = clock.Now + RefillTimeout;
+        if (acceptor.Mode != StoreMode.Voter) _expectsSeedingUntil = clock.Now + SeedingTimeout;
     }
 
-    /// <summary>Records that the store is no accident, so that it never yields.</summary>
+    /// <summary>Records that an operator has intended this store, so that it never yields.</summary>
     public void Confirm()
     {
         if (!origin.IsConfirmed) SetOrigin(StoreOrigin.Confirmed);
@@ -165,8 +170,8 @@ internal sealed class BootstrapGuard(
     {
         if (!HasYielded && (isShard || rosters.Committed.IsLogged)) Confirm();
 
-        // While the server listens, its leader may yet reach it.
-        if (!HasYielded && clock.Now < _listensUntil) return;
+        // Report nothing during the bootstrap delay: the leader of an existing cluster may still contact this server.
+        if (!HasYielded && clock.Now < _awaitsClaimsUntil) return;
         if (Reason is not { } reason || reason == _reportedReason) return;
         _reportedReason = reason;
         ready.Notices.Add(new Notice.OperatorNeeded(reason));

@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Claims the members that do not answer the leader (R15). A stream port refuses only a caller whose ordinals it does not expect, so the
-/// server of another store may accept the stream. Its replies then go to its own peers, and the claimant cannot wait for them.
-/// A server that has yielded passes the claim on instead, because its peers may be a majority that no claimant reaches.
+/// Sends a <see cref="Claim"/> to each member that does not answer the leader (R15). Such a member may have bootstrapped another store with
+/// the same ordinals. It then accepts the stream, but replies to its own peers, so the sender sees neither a refusal nor an answer.
+/// A server that has yielded forwards the claim that it received instead, because the original sender may not reach its peers.
 /// </summary>
 internal sealed class MemberClaims(ReplicationSettings settings, Ready ready, Acceptor acceptor, RosterView rosters, BootstrapGuard guard)
 {

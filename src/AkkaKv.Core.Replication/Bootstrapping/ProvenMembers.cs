@@ -4,8 +4,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The members that have really run at their addresses, and so may be the subject of a proven <see cref="Claim"/> (R15). They are the
-/// configured servers, and the members that a leader has reported as healthy. The address of any other member is only an operator's word.
-/// The host stores them, because the roles of the members do not tell.
+/// configured servers, and the members that a leader has reported as healthy. The address of any other member may be a typing error.
+/// The host stores them, because they cannot be derived from the roster.
 /// </summary>
 internal sealed class ProvenMembers
 {

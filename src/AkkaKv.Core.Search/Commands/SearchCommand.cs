@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
 /// A command on search indexes. It names no keys, so it needs permission for all keys with the prefixes of its index. That is checked when
-/// it runs, because the name may stand for another index by then.
+/// it runs, because the index may have been replaced, or its alias changed, since the command was received.
 /// </summary>
 internal abstract class SearchCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys)
     : BudgetedOperation(code, GroupName, line, summary, flags, keys)
@@ -30,29 +30,35 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
             : "NOPERM User does not have the required permissions for all keys of the index";
     }
 
-    /// <summary>Opens an index in the log. One that is being built is finished now, if the budget allows that.</summary>
+    /// <summary>
+    /// Opens an index for a command that is applied from the log. The command cannot wait, so the index is brought up to date now, and the
+    /// command is charged for that. The result depends only on replicated state, and so is the same on all replicas (rule R34).
+    /// </summary>
     protected static IndexSnapshot OpenInLog(ref Execution x, scoped ReadOnlySpan<byte> name, WorkBudget budget)
     {
         if (x.GetIndexes().Resolve(name) is not { IsFound: true } cursor) return IndexSnapshot.InLog(null, isCurrent: false, x.ExpiryTime);
-        var (indexes, own) = (x.Log.Databases.Indexes, State.Collections.NameTree.At(cursor).ToArray());
+        var indexes = x.Log.Databases.Indexes;
+        var indexName = State.Collections.NameTree.At(cursor).ToArray();
         var entry = new IndexEntry(cursor.Value);
-        var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
+        var listed = new ListedIndex(indexName, indexes.Catalog.Get(indexName, entry), entry.BuildingSince);
         var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
-        var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
-            && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
-            && indexes.Ledger.TryPay(budget, x.Budget.IsLarge);
-        var others = x.Log.Databases.Memory.At(x.Features) + indexes.Ledger.BytesBeside(listed.Index);
-        var bytesMax = entry.BytesMaxBeside(others, x.Log.Allowance.CommandBytes);
-        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);
-        return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
+        var isWithinBudget = !isLongBuild && budget.Compare(cursor.Value.Length)
+            && indexes.Charges.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
+            && indexes.Charges.TryChargeBacklog(budget, x.Budget.IsLarge);
+        var otherBytes = x.Log.Databases.Memory.At(x.Features) + indexes.Charges.BytesBeside(listed.Index);
+        var bytesMax = entry.BytesMaxBeside(otherBytes, x.Log.Allowance.CommandBytes);
+        var isCurrent = isWithinBudget && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);
+        return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isWithinBudget && !isCurrent);
     }
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
-        // Arguments are parsed as numbers or folded as names, which takes far longer than copying them.
+        // Arguments are parsed as numbers or converted to lower case, which takes far longer than copying them.
         for (var i = 1; i < x.Count; i++) budget.Visit(x[i].Length);
         var error = budget.IsExhausted ? null : Execute(ref x, budget);
         if (!x.IsInLog || !budget.IsExhausted) return error;
+
+        // Replicas may reach the limits of work and of memory in different orders, so the reply must not say which came first.
         budget.ForgetCause();
         if (x.Features.ChargesTemporaryMemory) x.Budget.Large?.HasExhaustedQuery = true;
         return error;
@@ -69,7 +75,7 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     public sealed override bool IsQuery => true;
 
     /// <summary>Returns the error for an index that is being built.</summary>
-    /// <param name="code">Clients repeat a request after LOADING, which a script that has already written must not invite.</param>
+    /// <param name="code">The error's prefix. Not LOADING inside a script: clients would repeat the script, and with it its writes.</param>
     public static string BuildingError(ReadOnlySpan<byte> name, string code = "ERR") =>
         $"{code} the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
 
@@ -86,12 +92,15 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     {
         if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
 
-        // A script, or a transaction that is not pinned, has no snapshot of its own.
-        using var own = x.IsInLog ? OpenInLog(ref x, x[1], budget) : x.Read.Index is null ? IndexSnapshot.Open(x.Read.State!, x[1]) : null;
-        var index = own ?? x.Read.Index!;
+        // A single query or a pinned transaction has opened the index in advance. Any other caller opens it here.
+        using var opened = x.IsInLog ? OpenInLog(ref x, x[1], budget)
+            : x.Read.Index is null ? IndexSnapshot.Open(x.Read.State!, x[1])
+            : null;
+        var index = opened ?? x.Read.Index!;
 
-        // It cannot wait either, so it gives up, and is pinned or continues in the log.
-        if (!x.IsInLog && own is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
+        // A script or transaction cannot pause until the index is current. Exhausting its budget makes the gateway run it again, as a
+        // pinned transaction or through the log.
+        if (!x.IsInLog && opened is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
         if (budget.IsExhausted) return null;
         if (index.Listed is not { Index.Definition: var definition }) return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1]);
         try
@@ -106,10 +115,10 @@ internal abstract class IndexRead(int code, string line, string summary, Command
         }
     }
 
-    /// <summary>Redis's commands differ in this error, and clients compare it.</summary>
+    /// <summary>Returns the error for an unknown index. Its text differs between Redis's commands, and clients match it.</summary>
     protected virtual string UnknownError(ReadOnlySpan<byte> name) => $"{Errors.Quote(name)}: no such index";
 
-    /// <summary>Reads an index that exists, but may be behind.</summary>
+    /// <summary>Reads an index that exists, but may not have all documents yet.</summary>
     protected abstract string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget);
 }
 

@@ -5,12 +5,12 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// The indexing that heavy writes may have left behind, as an <see cref="IndexingWeight"/> (rule R34). Writes do not wait for it, but a
-/// query in the log must, and so pays for it. It is stored in a <see cref="SystemTable"/>, which exists only while any is owed.
+/// The indexing work of earlier entries that servers may not have done yet, as an <see cref="IndexingWeight"/> (rule R34). A query in the
+/// log must do that work first, and is charged for it. It is stored in a <see cref="SystemTable"/>, which exists only while work remains.
 /// </summary>
 /// <param name="Since">The entry that began the debt. It tells one debt from the next, whose total starts at 0 again.</param>
 /// <param name="Total">The sum of all that has been added since.</param>
-/// <param name="Settled">The part of it that the leader's server has worked off.</param>
+/// <param name="Settled">The part of it that the leader's server has reported as done.</param>
 internal readonly record struct IndexDebt(LogIndex Since, long Total, long Settled)
 {
     /// <summary>More than any budget, and small enough that sums do not overflow.</summary>

@@ -9,7 +9,7 @@ internal sealed class BacklogPacer
     /// <summary>Writes wait for a backlog of up to this many times <see cref="IndexPace.EntryWork"/>.</summary>
     private const int AwaitedEntries = 64;
 
-    /// <summary>What entries have added to a long backlog within their allowances. They wait for as much, so that it ends.</summary>
+    /// <summary>The work that entries have added to a long backlog. Writes wait for that much, so that the backlog shrinks.</summary>
     private long _addedWork;
 
     /// <summary>True from the end of an entry that could not wait for the whole backlog until that has been worked off.</summary>
@@ -22,7 +22,7 @@ internal sealed class BacklogPacer
     public static long WaitMax(IndexPace pace) => AwaitedEntries * pace.EntryWork;
 
     /// <summary>Returns the work to do at the end of an entry.</summary>
-    /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
+    /// <param name="isOffThread">True if the entry is applied off the replica's thread, where long work is allowed.</param>
     /// <param name="addedWork">The work that the entry has added within its allowance.</param>
     public long Plan(IndexPace pace, bool isOffThread, long addedWork)
     {
@@ -32,7 +32,7 @@ internal sealed class BacklogPacer
         return work;
     }
 
-    /// <summary>Notes that an entry has left a backlog, although it could take its time.</summary>
+    /// <summary>Notes that an entry has left a backlog, although it was applied off the replica's thread.</summary>
     public void OnWaitExceeded() => IsBacklogLong = true;
 
     public void OnBacklogEnded() => (IsBacklogLong, _addedWork) = (false, 0);

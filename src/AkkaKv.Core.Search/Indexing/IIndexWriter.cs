@@ -40,6 +40,6 @@ internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : I
         return WriteCost + (after == 0 ? Remove(IndexTree.Stems, form) : Put(IndexTree.Stems, form, []));
     }
 
-    /// <summary>A graph refers to the pages of its field for as long as it likes, so they never change.</summary>
+    /// <summary>Returns null for an HNSW field. Its graph keeps references to the pages, so they must not change in place.</summary>
     private TreeWriter? WriterOf(IndexTree tree) => content.FieldOf(tree)?.Vector?.Algorithm == VectorAlgorithm.Hnsw ? null : writer;
 }

@@ -11,7 +11,7 @@ internal readonly record struct IndexAnnouncement(byte[] Name, LogIndex Building
 /// <summary>Finds the indexes that the <see cref="IndexTable"/> does not list as this server has them (rule R34).</summary>
 internal sealed class IndexAnnouncer
 {
-    /// <summary>The ceiling is announced again when it has changed by itself divided by this number.</summary>
+    /// <summary>The ceiling is announced again when it has changed by more than its value divided by this number.</summary>
     private const int CeilingToleranceDivisor = 16;
 
     /// <summary>The indexes that are lost, or that are listed as being built or with another ceiling.</summary>

@@ -14,7 +14,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>However large the heap, a query in the log waits for no more hidden documents than have this many bytes.</summary>
     private const long HiddenBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>The work between two looks at the room. It adds up to 2 MiB to an index.</summary>
+    /// <summary>The work between two checks of the memory limit. It adds up to 2 MiB to an index.</summary>
     private const long SliceWork = 200_000;
 
     /// <summary>A build gets as much work as the backlogs before it, up to this many times <see cref="IndexPace.EntryWork"/>.</summary>
@@ -34,7 +34,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The indexes that may have a backlog, or are not published.</summary>
     private readonly List<LiveIndex> _changed = [];
 
-    /// <summary>The indexes that were not built when they were last looked at.</summary>
+    /// <summary>The indexes that were not built when they were last checked.</summary>
     private readonly List<ListedIndex> _unbuilt = [];
 
     /// <summary>The indexes that have hidden documents, in the order in which they are purged.</summary>
@@ -55,7 +55,7 @@ internal class IndexMaintainer : DerivedState
         _databases = databases;
         Workspace = new IndexWorkspace(new KeyComparer(hash), databases.Writer.Pool);
         Catalog = new IndexCatalog(databases, Workspace.Comparer, this);
-        Ledger = new IndexLedger(databases);
+        Charges = new IndexCharges(databases);
         Readers = new ReaderGuard(databases);
     }
 
@@ -63,7 +63,7 @@ internal class IndexMaintainer : DerivedState
 
     public IndexCatalog Catalog { get; }
 
-    public IndexLedger Ledger { get; }
+    public IndexCharges Charges { get; }
 
     public IndexWorkspace Workspace { get; }
 
@@ -71,7 +71,7 @@ internal class IndexMaintainer : DerivedState
 
     public ReadingLimit Reading => Workspace.Reading;
 
-    public IndexDebt Debt => Ledger.Debt;
+    public IndexDebt Debt => Charges.Debt;
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
 
@@ -104,7 +104,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The memory of the backlogs and the scratch space.</summary>
     public long WorkingBytes => _usage.WorkingBytes + Workspace.SpareBytes;
 
-    /// <summary>The bytes of further documents that may expire or be evicted now. With none hidden, there is room for one.</summary>
+    /// <summary>The bytes of further documents that may expire or be evicted now. At least 1 if no work is pending.</summary>
     public long RemovalRoom => _hiding.Count == 0 && !HasBacklog ? Math.Max(1, FreeBytes) : FreeBytes;
 
     /// <summary>
@@ -130,14 +130,14 @@ internal class IndexMaintainer : DerivedState
     /// <summary>What this server must log about its indexes if it is the leader's.</summary>
     public IEnumerable<IndexAnnouncement> Unannounced => _announcer.Pending;
 
-    /// <summary>True if this server has worked off the <see cref="IndexDebt"/>, or has announced the indexes that it gave up.</summary>
+    /// <summary>True if this server has no backlog, and has announced every index that it has discarded.</summary>
     public bool HasSettled => !HasBacklog && !Unannounced.Any(static announcement => announcement.IsLoss);
 
     private long FreeBytes => Math.Min(Workspace.BytesMax - WorkingBytes, HiddenBytesMax - _usage.HiddenBytes);
 
     private bool HasTooManyHidden => _usage.HiddenBytes > Math.Min(Workspace.BytesMax, HiddenBytesMax);
 
-    /// <summary>What exceeds the share for indexing takes the place of data, as the documents in a backlog did before.</summary>
+    /// <summary>The memory that counts against <see cref="Room"/>: the contents, and any working memory beyond its heap share.</summary>
     private long ClaimedBytes => _usage.MemoryBytes + Math.Max(0, WorkingBytes - Workspace.BytesMax);
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
@@ -166,16 +166,16 @@ internal class IndexMaintainer : DerivedState
     public override void BeginEntry(Entry entry, bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        Ledger.BeginEntry(entry.Index, IsBulk(entry));
+        Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
     }
 
-    public override long TakeCharges() => Ledger.TakeCharges();
+    public override long TakeCharges() => Charges.TakeCharges();
 
-    /// <summary>Adds what the commands of an entry have left unpaid to the <see cref="Debt"/>. No rollback can undo that.</summary>
+    /// <summary>Adds the work that no query of the entry was charged for to the <see cref="Debt"/>. No rollback can undo that.</summary>
     public override void EndCommands(Entry entry)
     {
-        if (Ledger.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
+        if (Charges.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
             _databases.StoreTable(IndexDebt.Table, Debt.Add(weight, entry.Index).Content, entry.Index, entry.Timestamp);
     }
 
@@ -189,10 +189,10 @@ internal class IndexMaintainer : DerivedState
         }
 
         UpdateRoom();
-        var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
-        var spent = WorkOffBacklogs(work, _isOffThread);
+        var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Charges.UsedAllowance);
+        var spent = ProcessBacklogs(work, _isOffThread);
 
-        // A cache removes as many documents as are written, and busy writers leave no time for steps.
+        // Under constant writes there are no steps between entries, so purging must keep up with eviction here.
         Purge(spent);
         for (var left = _isOffThread ? BacklogPacer.WaitMax(Pace) : 0; left > 0 && HasTooManyHidden; left -= SliceWork) Purge(SliceWork);
         MakeRoom(kept: null);
@@ -207,7 +207,7 @@ internal class IndexMaintainer : DerivedState
     public override bool Step(bool mayBuild, bool isOffThread = false)
     {
         Refresh();
-        var spent = WorkOffBacklogs(Pace.StepWork, isOffThread);
+        var spent = ProcessBacklogs(Pace.StepWork, isOffThread);
         var rest = Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent);
         var hasWorked = Purge(rest) | Build(mayBuild ? rest : 0);
         EndWork();
@@ -225,15 +225,15 @@ internal class IndexMaintainer : DerivedState
     }
 
     /// <summary>
-    /// Makes an index current for a query in the log, which has paid for that. The query must get the same reply on every replica, so it is
-    /// the other indexes that give way if there is no room.
+    /// Makes an index current for a query in the log, which has been charged for that. The query must get the same reply on every replica,
+    /// so if this server lacks memory, it discards other indexes.
     /// </summary>
     /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
     /// <param name="countsAll">See <see cref="Core.Features.CountsWholeIndexes"/>.</param>
     /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
     public virtual bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {
-        if (Ledger.WasTooLarge(index)) return false;
+        if (Charges.WasTooLarge(index)) return false;
         UpdateRoom();
         Reading.Work = DocumentValues.WorkMax;
         while (!IsReadyForLog(index) && !(index.OnlyGrows && Bytes() > bytesMax))
@@ -245,12 +245,12 @@ internal class IndexMaintainer : DerivedState
             MakeRoom(kept: index);
             Readers.Check();
 
-            // The rest of the queue may shrink the index again. A build from the start tells without exceeding the limit.
+            // The rest of the queue may shrink the index again. A new build only grows, so it finds the size within the limit.
             if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, Room.All)) Discard(index);
         }
 
-        Ledger.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
-        return Ledger.IsQueried(index);
+        Charges.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
+        return Charges.IsQueried(index);
 
         long Bytes() => countsAll ? index.Content.HeapBytes : index.Content.MemoryBytes;
     }
@@ -264,11 +264,11 @@ internal class IndexMaintainer : DerivedState
         (index.IsLost, _mustRecount) = (true, true);
     }
 
-    /// <summary>Notes a new index. If it counts as built, a query in the same entry pays for the build.</summary>
+    /// <summary>Notes a new index. If it counts as built, a query in the same entry is charged for the build.</summary>
     public void OnCreated(LiveIndex index, bool isBuilding)
     {
         Recount(index, before: default);
-        if (!isBuilding) Ledger.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
+        if (!isBuilding) Charges.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
     }
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
@@ -313,7 +313,7 @@ internal class IndexMaintainer : DerivedState
         (Room, Workspace.BytesMax) = (IndexRoom.Of(state, heap, limit, smallest), heap.LimitOf(HeapShare.Indexing));
     }
 
-    /// <summary>The data may have shrunk since the room was computed.</summary>
+    /// <summary>Returns true if the indexes exceed their limit. It recomputes that first, because the data may have shrunk.</summary>
     private bool LacksRoom()
     {
         if (ClaimedBytes > Room.All) UpdateRoom();
@@ -326,8 +326,8 @@ internal class IndexMaintainer : DerivedState
         _limits?.Heap.Report(HeapShare.Indexing, WorkingBytes);
     }
 
-    /// <summary>Works off backlogs, and publishes what is current. Returns the work done.</summary>
-    private long WorkOffBacklogs(long workMax, bool isOffThread)
+    /// <summary>Processes backlogs, and publishes what is current. Returns the work done.</summary>
+    private long ProcessBacklogs(long workMax, bool isOffThread)
     {
         (Reading.IsBlocking, Reading.Work) = (false, isOffThread ? DocumentValues.WorkMax : Pace.ReadingWork);
         if (_changed.Count == 0) return 0;
@@ -391,7 +391,7 @@ internal class IndexMaintainer : DerivedState
     {
         if (!LacksRoom()) return;
         var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept && !index.IsEmpty);
-        foreach (var index in others.OrderBy(Ledger.IsQueried).ThenByDescending(static one => one.Usage.TotalBytes))
+        foreach (var index in others.OrderBy(Charges.IsQueried).ThenByDescending(static one => one.Usage.TotalBytes))
             if (ClaimedBytes > Room.All) Discard(index);
     }
 

@@ -5,9 +5,9 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// Prices the writes of large documents by the indexed values that they have changed (rule R34). The size of such a document says little,
-/// because most of it may be unindexed or unchanged. A write only keeps the version before it; the versions are compared when a price is
-/// needed, which is once for any number of writes, and not at all in most entries.
+/// Estimates the indexing work for writes of large documents from the indexed values that changed (rule R34). The size of such a document
+/// says little, because most of it may be unindexed or unchanged. A write only keeps the version before it. The versions are compared when
+/// an estimate is needed: once for any number of writes, and not at all in most entries.
 /// </summary>
 internal sealed class LargeDocumentWrites
 {
@@ -69,7 +69,7 @@ internal sealed class LargeDocumentWrites
             {
                 if (index.IsDropped) continue;
 
-                // A command that was too large must not leave a debt which its resubmission cannot pay.
+                // A command that was rolled back as too large is submitted again. A worst-case debt would then exceed its budget.
                 if (Compare(index.Definition, original, current, workMax / 4, ref work) is { } change) weight += change;
                 else if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
                 else work = long.MaxValue;

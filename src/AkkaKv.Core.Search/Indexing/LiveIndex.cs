@@ -105,7 +105,10 @@ internal sealed class LiveIndex
     /// <summary>True if <see cref="Purge"/> should run.</summary>
     public bool HasHidden => _hidden is not null;
 
-    /// <summary>Growth is not predicted: a long document may have nothing to index, and a cache would be emptied for it.</summary>
+    /// <summary>
+    /// The memory of the index. Queued additions are not estimated: a long document may have nothing to index, and an estimate from its
+    /// size would evict keys needlessly.
+    /// </summary>
     public IndexUsage Usage
     {
         get
@@ -243,7 +246,7 @@ internal sealed class LiveIndex
         _writer.Acquire();
     }
 
-    /// <summary>Lets go of the table of a dropped index, to which requests that wait may refer for long.</summary>
+    /// <summary>Releases the table of a dropped index. Waiting requests may keep the index itself alive for a long time.</summary>
     public void Close() => (_table, _scan) = (null, null);
 
     private DocumentUpdate NewUpdate() => new(Content, new DirectWriter(Content, _writer), _workspace);

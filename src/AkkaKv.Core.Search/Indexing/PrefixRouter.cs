@@ -59,7 +59,7 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
 
     public void OnEditing(CollectionItem item)
     {
-        if (IsDocument(item) && IndexesOf(item.Key).Count > 0) maintainer.Ledger.LargeWrites.Preserve(table, item);
+        if (IsDocument(item) && IndexesOf(item.Key).Count > 0) maintainer.Charges.LargeWrites.Preserve(table, item);
     }
 
     public void OnChanging(Item? old, Item? item)
@@ -73,6 +73,6 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
             if ((after ?? before) is not null) maintainer.OnChanging(index, before, after);
         }
 
-        maintainer.Ledger.AddWrite(table, indexes, old, item);
+        maintainer.Charges.AddWrite(table, indexes, old, item);
     }
 }

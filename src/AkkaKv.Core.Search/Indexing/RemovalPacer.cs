@@ -12,26 +12,27 @@ internal sealed class RemovalPacer
     /// <summary>Later writes wait for a hash that loses fields, so a round has only an entry's allowance divided by this number.</summary>
     private const int FieldsDivisor = 16;
 
-    /// <summary>The counters of the <see cref="IndexLedger"/> at the previous round.</summary>
+    /// <summary>The counters of the <see cref="IndexCharges"/> at the previous round.</summary>
     private (long AddedWeight, long GrowingWrites) _last;
 
     /// <inheritdoc cref="DerivedState.LimitRemovals"/>
     /// <remarks>The previous round must have been applied.</remarks>
     public void Trim(KeyValueState state, List<Item> expired, int expiredIn, List<(Item Item, int Database)> evicted)
     {
-        var (ledger, last) = (state.Indexes.Ledger, _last);
-        _last = (ledger.AddedWeight, ledger.GrowingWrites);
+        var (charges, last) = (state.Indexes.Charges, _last);
+        _last = (charges.AddedWeight, charges.GrowingWrites);
         if (state.TableOf(0)?.Observer is PrefixRouter router && expired.Count + evicted.Count > 0)
         {
-            // One allowance leaves no debt for queries in the log. What clients have added comes on top, so that removals keep up.
-            var weight = ledger.Allowance + Math.Max(0, ledger.AddedWeight - last.AddedWeight);
-            var writes = ledger.GrowingWrites - last.GrowingWrites;
-            new Round(router, state.Indexes.RemovalRoom, weight, ledger.Allowance / FieldsDivisor, writes)
+            // Removals within the allowance add nothing to the IndexDebt. The limit grows by what clients have written since the last
+            // round, so that removals keep up with writes.
+            var weight = charges.Allowance + Math.Max(0, charges.AddedWeight - last.AddedWeight);
+            var writes = charges.GrowingWrites - last.GrowingWrites;
+            new Round(router, state.Indexes.RemovalRoom, weight, charges.Allowance / FieldsDivisor, writes)
                 .Trim(expiredIn == 0 ? expired : [], evicted, state.ExpiryTime);
         }
     }
 
-    /// <summary>What is left of a round. The last document may exceed it, so that one of any size gets its turn.</summary>
+    /// <summary>The remaining limits of a round. The last document may exceed them, so that one of any size can be removed.</summary>
     /// <param name="bytes">The room in the backlog.</param>
     /// <param name="weight">The <see cref="IndexingWeight"/> of the documents that may be removed.</param>
     /// <param name="fieldWeight">The same for the hashes that may lose fields.</param>

@@ -69,11 +69,11 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
         public override void BeginEntry(Entry entry, bool isOffThread)
         {
             base.BeginEntry(entry, isOffThread);
-            HasPaidDebt(Ledger) = !HasBacklog;
+            HasChargedDebt(Charges) = !HasBacklog;
         }
 
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_hasPaidDebt")]
-        private static extern ref bool HasPaidDebt(IndexLedger ledger);
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_hasChargedDebt")]
+        private static extern ref bool HasChargedDebt(IndexCharges charges);
     }
 
     internal sealed class SkipsPurge(KeyValueState state) : MutantIndexes(state)

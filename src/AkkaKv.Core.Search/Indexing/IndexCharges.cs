@@ -4,13 +4,18 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// What the current entry has done to the indexes, and what its queries have paid for (rule R34). All charges are the same on all replicas,
-/// however far their builds have come. Work is an <see cref="IndexingWeight"/>.
+/// Computes what the commands of the current entry are charged for indexing (rule R34). Writes only queue their keys, but a query in the
+/// log must index all earlier writes before it runs, so that work counts against the query's budget.
 /// </summary>
-internal sealed class IndexLedger(Databases databases)
+/// <remarks>
+/// A charge decides whether a command fails, so it must be the same on all replicas. It is therefore an estimate from the data and the
+/// definitions, an <see cref="IndexingWeight"/>, and never the work that this server has left. Each entry has an <see cref="Allowance"/>
+/// that is not charged. Much more work than that is carried over to later entries as the <see cref="IndexDebt"/>.
+/// </remarks>
+internal sealed class IndexCharges(Databases databases)
 {
     /// <summary>A write is not charged for this many indexes. Queueing its key in each further one costs some elements.</summary>
-    private const int FreeIndexes = 4;
+    private const int UnchargedIndexes = 4;
     private const int QueueCost = 32;
 
     /// <summary>The memory of an empty <see cref="LiveIndex"/>.</summary>
@@ -31,21 +36,21 @@ internal sealed class IndexLedger(Databases databases)
     private LogIndex _entry;
     private bool _isBulk;
 
-    /// <summary>The work that no query has paid for, apart from <see cref="LargeWrites"/>; negative within the allowance.</summary>
-    private long _unpaid;
-    private bool _hasPaidDebt;
-    private long _elements;
+    /// <summary>The work that no query has been charged for, minus the allowance. It excludes <see cref="LargeWrites"/>.</summary>
+    private long _uncharged;
+    private bool _hasChargedDebt;
+    private long _queueingCost;
 
     public IndexDebt Debt => IndexDebt.Of(_debt.Find());
 
     /// <summary>The writes of large documents since the entry's last query.</summary>
     public LargeDocumentWrites LargeWrites { get; } = new();
 
-    /// <summary>The free work of each entry, which covers replacing as much text as a batch of requests holds.</summary>
+    /// <summary>The work per entry that no query is charged for. It covers replacing as much text as a batch of requests holds.</summary>
     public long Allowance => databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
 
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
-    public long FreeWork => _allowance + Math.Min(0, _unpaid);
+    public long UsedAllowance => _allowance + Math.Min(0, _uncharged);
 
     /// <summary>The weight that writes have added to documents so far. Removals do not reduce it. It differs between replicas.</summary>
     public long AddedWeight { get; private set; }
@@ -53,30 +58,30 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The number of writes that have not made their documents smaller. It differs between replicas.</summary>
     public long GrowingWrites { get; private set; }
 
-    /// <summary>Gives the entry its <see cref="Allowance"/>.</summary>
+    /// <summary>Resets the counters for the next entry.</summary>
     /// <param name="isBulk">See <see cref="IndexMaintainer.IsBulk"/>.</param>
     public void BeginEntry(LogIndex entry, bool isBulk)
     {
         _allowance = Allowance;
         (_entry, _isBulk) = (entry, isBulk);
-        _unpaid = -_allowance;
-        _hasPaidDebt = false;
-        _elements = 0;
+        _uncharged = -_allowance;
+        _hasChargedDebt = false;
+        _queueingCost = 0;
         _queriedBytes = 0;
         _queried.Clear();
         ForgetWrites();
     }
 
-    /// <summary>Returns the work that must be added to the <see cref="Debt"/>: none, unless it exceeds a second allowance.</summary>
+    /// <summary>Returns the work to add to the <see cref="Debt"/>: 0 unless the entry has left over twice its allowance.</summary>
     public long EndEntry()
     {
-        var mayOwe = _unpaid + LargeWrites.WorstWeight > _allowance;
-        AddWork(mayOwe ? LargeWrites.Measure(_entry, isLarge: false) : LargeWrites.WorstWeight);
+        var mayLeaveDebt = _uncharged + LargeWrites.WorstWeight > _allowance;
+        AddWork(mayLeaveDebt ? LargeWrites.Measure(_entry, isLarge: false) : LargeWrites.WorstWeight);
         ForgetWrites();
-        return _unpaid > _allowance ? _unpaid : 0;
+        return _uncharged > _allowance ? _uncharged : 0;
     }
 
-    public void AddWork(long weight) => _unpaid = Math.Min(IndexDebt.Max, _unpaid + weight);
+    public void AddWork(long weight) => _uncharged = Math.Min(IndexDebt.Max, _uncharged + weight);
 
     /// <summary>Notes that a key is about to change. An item is null if the key is absent.</summary>
     /// <param name="indexes">The indexes with a prefix of the key. Replicas differ in the dropped ones among them.</param>
@@ -95,9 +100,10 @@ internal sealed class IndexLedger(Databases databases)
         }
 
         if (count == 0) return;
-        _elements += QueueCost * (long)Math.Max(0, count - FreeIndexes);
+        _queueingCost += QueueCost * (long)Math.Max(0, count - UnchargedIndexes);
 
-        // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
+        // Only the last version is indexed, so a repeated write of a key adds only its growth. Equal versions show that this entry has
+        // written the key before, so a first write needs no lookup in the set.
         var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
         var weight = isRepeated ? Math.Max(0, after - before) : before + after;
         if (after >= before) (AddedWeight, GrowingWrites) = (AddedWeight + after - before, GrowingWrites + 1);
@@ -107,30 +113,30 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>Returns what the running command must be charged for queueing its keys, in elements.</summary>
     public long TakeCharges()
     {
-        var elements = _elements;
-        _elements = 0;
+        var elements = _queueingCost;
+        _queueingCost = 0;
         return elements;
     }
 
-    /// <summary>Charges a query for the time and memory of indexing the writes before it. Returns false if it cannot afford that.</summary>
+    /// <summary>Charges a query for the time and memory of indexing the writes before it. Returns false if it exceeds the budget.</summary>
     /// <param name="isLarge">True in a large command (rule R27).</param>
-    public bool TryPay(WorkBudget budget, bool isLarge)
+    public bool TryChargeBacklog(WorkBudget budget, bool isLarge)
     {
         const int WeightPerByte = 4;
 
-        // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
-        var unpaid = _unpaid + LargeWrites.Measure(_entry, isLarge);
-        var withheld = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
-        var due = Math.Max(0, unpaid + withheld) + (_hasPaidDebt ? 0 : Debt.Owed);
-        if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;
-        (_unpaid, _hasPaidDebt) = (Math.Min(unpaid, -withheld), true);
+        // The counters change only on success. A query over its budget indexes nothing, and its script or transaction is rolled back.
+        var uncharged = _uncharged + LargeWrites.Measure(_entry, isLarge);
+        var unusableAllowance = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
+        var weight = Math.Max(0, uncharged + unusableAllowance) + (_hasChargedDebt ? 0 : Debt.Owed);
+        if (!budget.Visit(IndexReader.IndexingCost * weight) || !budget.Allocate(weight / WeightPerByte)) return false;
+        (_uncharged, _hasChargedDebt) = (Math.Min(uncharged, -unusableAllowance), true);
         ForgetWrites();
         return true;
     }
 
     /// <summary>
     /// Adds the build of an index to the work of the entry's first query of it, and charges for holding it: an index that a script has
-    /// created and dropped stays in the catalog's lists until the entry ends. Returns false if the query cannot afford that.
+    /// created and dropped stays in the catalog's lists until the entry ends. Returns false if that exceeds the query's budget.
     /// </summary>
     public bool TryChargeFirstQuery(LiveIndex index, bool isBuilding, WorkBudget budget)
     {
@@ -139,7 +145,7 @@ internal sealed class IndexLedger(Databases databases)
         return budget.Visit(_queried.Count) && budget.Allocate(OpenBytes + index.Definition.ParsedBytes);
     }
 
-    /// <summary>Returns the memory of the other indexes that the entry has queried. Its queries must not displace each other's.</summary>
+    /// <summary>Returns the memory of the other indexes that the entry has queried. They must all fit into memory together.</summary>
     public long BytesBeside(LiveIndex index) => _queriedBytes - (_queried.GetValueOrDefault(index) ?? 0);
 
     public bool IsQueried(LiveIndex index) => _queried.GetValueOrDefault(index) is not null;
