@@ -47,7 +47,11 @@ internal sealed class JsonEditor(JsonTree document)
     }
 
     /// <summary>Removes a value other than the root.</summary>
-    public void Remove(in JsonNode node) => Splice(node, new JsonSplice(node, node.Entry, node.End, Text: null));
+    public void Remove(in JsonNode node)
+    {
+        Invariant.Holds(node.Depth > 0);
+        Splice(node, new JsonSplice(node, node.Entry, node.End, Text: null));
+    }
 
     /// <summary>Inserts children into a container.</summary>
     /// <param name="index">The index of the child that will follow them; -1 for the end.</param>

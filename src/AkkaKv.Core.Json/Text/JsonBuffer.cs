@@ -28,7 +28,11 @@ internal sealed class JsonBuffer(WorkBudget budget) : IDisposable
     /// <summary>Adds the comma before an element or a member, unless none is needed.</summary>
     public JsonBuffer Separate() => Written is [.., not ((byte)'[' or (byte)'{' or (byte)',')] ? Add(',') : this;
 
-    public void Truncate(int length) => Length = length;
+    public void Truncate(int length)
+    {
+        Invariant.Holds(length >= 0 && length <= Length); // The rest of the pooled array holds the text of other commands.
+        Length = length;
+    }
 
     public void Dispose() => ScratchPool.Return(_bytes);
 

@@ -135,6 +135,7 @@ internal sealed class CuckooFilter : IFilter
     /// <summary>Makes room in a sub-filter by moving fingerprints to their other buckets. A failure undoes the moves.</summary>
     private bool TryDisplace(Entry entry, int filter)
     {
+        var added = entry.Fingerprint;
         var path = new Stack<Place>();
         while (path.Count < Header.IterationsMax && !_draft.IsExhausted)
         {
@@ -146,7 +147,9 @@ internal sealed class CuckooFilter : IFilter
             return true;
         }
 
-        for (var fingerprint = entry.Fingerprint; path.TryPop(out var place);) fingerprint = Exchange(place, fingerprint);
+        var fingerprint = entry.Fingerprint;
+        while (path.TryPop(out var place)) fingerprint = Exchange(place, fingerprint);
+        Invariant.Holds(fingerprint == added); // Otherwise the filter would have lost an item.
         return false;
     }
 

@@ -142,6 +142,7 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
     public Tree Apply(SparseWriter writer)
     {
         if (!_replacement.IsEmpty) return _replacement;
+        Invariant.Holds(_sortedWords.Length == (_words?.Count ?? 0));
         foreach (var (key, bytes) in _elements ?? [])
         {
             if (bytes is null) writer.Remove(key);

@@ -62,6 +62,7 @@ internal sealed class SparseWriter(SparseValue value, TreeWriter writer, bool is
     /// <summary>Writes the old bytes back. The tree that the writer was given then has its old content.</summary>
     public void RollBack()
     {
-        while (_journal!.TryPop(out var entry)) entry.Old.CopyTo(entry.Target);
+        Invariant.Holds(_journal is not null);
+        while (_journal.TryPop(out var entry)) entry.Old.CopyTo(entry.Target);
     }
 }

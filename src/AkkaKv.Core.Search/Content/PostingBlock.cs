@@ -22,6 +22,7 @@ internal ref struct PostingBlock(ReadOnlySpan<byte> bytes)
         var (length, previous) = (0, 0L);
         foreach (var (id, frequency) in postings)
         {
+            Invariant.Holds(id > previous && frequency > 0);
             length += Varint.Write(target[length..], (ulong)((2 * (id - previous)) + (frequency == 1 ? 0 : 1)));
             if (frequency != 1) length += Varint.Write(target[length..], (ulong)frequency);
             previous = id;

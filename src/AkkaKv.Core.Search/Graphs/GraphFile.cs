@@ -28,6 +28,7 @@ internal static class GraphFile
     public static GraphSummary SummaryOf(HnswGraph graph)
     {
         var liveCount = graph.Count - graph.DeadCount;
+        Invariant.Holds(liveCount > 0);
         var live = 0L;
         var samples = new List<ulong>();
         foreach (var node in graph.Nodes)

@@ -43,6 +43,7 @@ internal class GraphVersion(HnswGraph graph, Tree tree, IReadOnlyList<ElementRan
     /// <summary>Records that the first pending element is in the graph.</summary>
     public void OnAdded(long index)
     {
+        Invariant.Holds(_pendingCount > 0 && index >= _next);
         Volatile.Write(ref _next, index + 1);
         Volatile.Write(ref _pendingCount, _pendingCount - 1);
     }

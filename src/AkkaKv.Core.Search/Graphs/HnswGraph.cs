@@ -139,6 +139,7 @@ internal sealed class HnswGraph(IVectorSpace space, KeyHash hash)
             _nodes = nodes;
         }
 
+        Invariant.Holds(_nodes[id] is null);
         for (; IdCount < id; IdCount++) _free.Push(IdCount);
         (_ids[node.Hash], IdCount) = (id, Math.Max(IdCount, id + 1));
         Set(id, node);

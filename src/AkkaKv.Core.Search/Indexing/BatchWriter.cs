@@ -107,6 +107,7 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
 
     private Changes ChangesOf(IndexTree tree, long work, long bytes)
     {
+        Invariant.Holds(_nextTree == 0);
         var changes = _changes[(int)tree] ??= new Changes(workspace.Comparer);
         changes.Work += work;
         (_work, _bytes) = (_work + work, _bytes + bytes);

@@ -74,6 +74,7 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
     /// <returns>The id of the document; 0 if the index had none for it, and nothing is left to do.</returns>
     public long Hide(CollectionItem document, ref long work)
     {
+        Invariant.Holds(IsDone);
         _id = content.IdOf(document.Key, document.Hash, out _);
         work -= DocumentCost + UpdateFieldExpiry(document.Key, document.Times?.Soonest, after: null);
         work -= _id == 0
@@ -115,6 +116,7 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
     /// <summary>Reads the values of both versions. Returns false if that must wait for a higher <see cref="ReadingLimit"/>.</summary>
     private bool TryRead(CollectionItem? before, CollectionItem? after, ref long work, out string? failure)
     {
+        Invariant.Holds(_scratch is null);
         _scratch = workspace.RentScratch();
         _field = -1;
         _change = 0;

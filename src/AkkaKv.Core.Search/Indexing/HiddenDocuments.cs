@@ -22,6 +22,7 @@ internal sealed class HiddenDocuments(IndexContent content, DocumentUpdate updat
 
     public void Add(long id, CollectionItem document)
     {
+        Invariant.Holds(id > 0 && id <= content.LastId);
         _documents.Enqueue((id, document));
         Count(document, 1);
     }

@@ -109,6 +109,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
 
     private bool TryDetach(LiveIndex dropped)
     {
+        Invariant.Holds(dropped.IsDropped);
         if (dropped.HasReaders) return false;
         var router = (PrefixRouter)dropped.Table.Observer!;
         router.Remove(dropped);

@@ -50,6 +50,7 @@ internal sealed class IndexWorkspace(KeyComparer comparer, PagePool pages)
     /// <param name="queue">An empty queue.</param>
     public void Return(KeyQueue queue)
     {
+        Invariant.Holds(queue.Count == 0);
         if (queue.MemoryBytes <= BytesMax / 8 && queue.IsSmall) _queue = queue;
     }
 

@@ -46,7 +46,7 @@ internal sealed class KeyQueue(KeyComparer comparer)
     public byte[] Dequeue(out QueuedKey queued)
     {
         var key = _order.Dequeue();
-        _keys.Dictionary.Remove(key, out queued);
+        Invariant.Holds(_keys.Dictionary.Remove(key, out queued));
         _bytes -= BytesOf(key, queued);
         return key;
     }

@@ -39,7 +39,7 @@ internal sealed class PrefixTree<T>
         }
 
         var count = node.Values.Count;
-        node.Values.Remove(value);
+        Invariant.Holds(node.Values.Remove(value));
         _joined.Clear();
         while (node.IsEmpty && parents.TryPop(out var parent))
         {

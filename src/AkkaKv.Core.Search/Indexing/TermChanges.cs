@@ -46,6 +46,7 @@ internal sealed class TermChanges : IEqualityComparer<TermChanges.Slice>
 
     public WordCount CountAfter()
     {
+        Invariant.Holds(!HasOverflowed);
         var (total, most) = (0, 0);
         foreach (var (_, _, after) in _terms) (total, most) = (total + after, Math.Max(most, after));
         return new WordCount(total, most);
@@ -61,6 +62,7 @@ internal sealed class TermChanges : IEqualityComparer<TermChanges.Slice>
     /// <summary>Begins the first half of the part.</summary>
     public void Halve()
     {
+        Invariant.Holds(_part.Count > 1);
         _part.Count /= 2;
         ForgetTerms();
     }

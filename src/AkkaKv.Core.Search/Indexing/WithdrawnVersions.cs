@@ -124,6 +124,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
         var released = _versions[position];
         foreach (var kept in released.Version.Parts!.Superseded.Values)
         {
+            Invariant.Holds(kept.Holders > 0);
             _documentBytes -= HolderBytes;
             if (--kept.Holders == 0) SetBytes(kept, 0);
         }

@@ -17,6 +17,7 @@ internal sealed class ItemLoader(Databases databases)
     /// <summary>Applies an <see cref="RecordKind.Item"/> record. Returns the reason why it is invalid, or null.</summary>
     public string? Begin(ref Execution x, scoped ReadOnlySpan<byte> body)
     {
+        Invariant.Holds(Open is null);
         if (ItemHeader.Read(ref body, x.Features) is not { } header) return "an item header is malformed";
         if (ItemValidator.FindSizeProblem(header.Key.Length, valueBytes: 0) is { } tooLong) return Describe(header, tooLong);
 
@@ -44,7 +45,8 @@ internal sealed class ItemLoader(Databases databases)
     /// <summary>Adds a fragment to the open collection. Returns the reason why it is invalid, or null.</summary>
     public string? Continue(ref Execution x, scoped ReadOnlySpan<byte> fragment)
     {
-        var header = Open!;
+        var header = Open;
+        Invariant.Holds(header is not null);
         var isAuxiliary = header.Elements == 0;
         var count = CountElements(fragment);
         if (count == 0 || count > (isAuxiliary ? header.Auxiliary : header.Elements)) return Malformed(header);

@@ -40,6 +40,7 @@ internal sealed class RecordBuffer
         var length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
         if (length == 0 || length > RecordFormat.RecordBytesMaxAt(features)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
+        Invariant.Holds(missing > 0);
 
         // The parts are joined, and building a collection or running a command takes another copy. The free memory falls by at least half
         // of what is still to arrive, so most records that cannot fit are refused at their start.
@@ -89,7 +90,7 @@ internal sealed class RecordBuffer
     private byte[] Join(ReadOnlySpan<byte> last)
     {
         var record = GC.AllocateUninitializedArray<byte>(_length + last.Length);
-        CopyTo(record, last);
+        Invariant.Holds(CopyTo(record, last) == record.Length);
         _parts.Clear();
         (_length, MemoryBytes) = (0, 0);
         return record;

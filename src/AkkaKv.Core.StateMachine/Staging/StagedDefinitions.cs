@@ -30,6 +30,7 @@ internal static class StagedDefinitions
         var kept = new List<(SystemTable Table, HashValue Content)>();
         foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn)) kept.Add((table, x.GetTable(table)));
         var definitions = x.Features.StagesIndexes ? DerivedDefinitionsAfter(x, area) : default;
+        Invariant.Holds(area.IsComplete && area == x.Log.Staging.Area);
         x.Log.Staging.Commit(holdsExpiry, x.Now, x.Features);
         foreach (var (table, content) in kept) x.SetTable(table, content);
         if (x.Features.StagesIndexes) ModuleTable.Definitions.OnCommitted(ref x, definitions);

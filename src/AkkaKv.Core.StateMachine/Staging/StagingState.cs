@@ -94,7 +94,8 @@ internal sealed class StagingState(Databases live) : IStatePart
     /// <summary>Replaces the contents of all databases with those of the open area, in constant time.</summary>
     public void Commit(bool holdsExpiry, long now, Features features)
     {
-        var area = Area!;
+        var area = Area;
+        Invariant.Holds(area is not null);
         live.ReplaceWith(area.Databases, features);
         Area = null;
         LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: features.AnnouncesRestores);

@@ -123,6 +123,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// <param name="rollsBack">True to undo all changes of the scope.</param>
     public void End(in Savepoint start, bool rollsBack)
     {
+        Invariant.Holds(_depth > 0);
         IsRecording = false;
         if (rollsBack) RollBack(start.Runs);
         (_scopeStart, _removed) = (start.OuterScopeStart, default);
