@@ -169,7 +169,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
     private static List<Stage> Run(Action<MeasuredServer> scenario, bool isControl)
     {
         var stages = RunAndForget(scenario, isControl);
-        var rest = GC.GetTotalMemory(forceFullCollection: true);
+        var rest = LiveBytes();
         return stages.ConvertAll(stage => stage with { Live = stage.Live - rest });
     }
 
@@ -179,6 +179,13 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
         var server = new MeasuredServer(isControl);
         scenario(server);
         return server.Stages;
+    }
+
+    /// <summary>One collection is enough, because an index has nothing to finalize.</summary>
+    private static long LiveBytes()
+    {
+        GC.Collect();
+        return GC.GetTotalMemory(forceFullCollection: false);
     }
 
     private sealed record Stage(string Name, bool IsSettled, long Live, long Counted);
@@ -227,7 +234,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
             state.Indexes.Workspace.Pages.Clear();
             var counted = state.MemoryBytes + _heap.UsedOf(HeapShare.Indexing) + _heap.UsedOf(HeapShare.OldVersions);
             var saved = _disk.Files.Values.Sum(static file => (long)file.Length);
-            Stages.Add(new Stage(stage, settles, GC.GetTotalMemory(forceFullCollection: true) - saved, counted));
+            Stages.Add(new Stage(stage, settles, LiveBytes() - saved, counted));
         }
     }
 }

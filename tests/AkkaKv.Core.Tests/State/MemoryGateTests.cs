@@ -86,7 +86,7 @@ public sealed class MemoryGateTests
         Assert.Equal((null, "1", null), (_log.Get("a"), _log.Get("b"), _log.Get("d")));
     }
 
-    /// <summary>A twin without limits shows what each command would do. It starts over from the other after a refusal.</summary>
+    /// <summary>A twin without limits shows what each command would do. It is copied from the other after a script or a rollback.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
     public void At_the_hard_limit_no_command_grows_the_data_and_every_other_has_its_usual_effect(int seed)
@@ -110,7 +110,11 @@ public sealed class MemoryGateTests
                 Assert.True(isFull || !isRefused, reply);
                 Assert.False(isRefused && operation.OnlyRemoves, reply);
                 if (isRefused && !operation.Is(CommandFlags.Script)) Assert.Equal(before, KeyBytes(limited));
-                free = limited.Copy();
+
+                // A command that was refused before it ran has only used up a log index.
+                var hasNotRun = !operation.Is(CommandFlags.Script) && reply.StartsWith("-" + Refused, StringComparison.Ordinal);
+                if (hasNotRun) free.Run(ChangeNothing);
+                else free = limited.Copy();
                 grown += reply.Contains(Hard, StringComparison.Ordinal) ? 1 : 0;
                 continue;
             }
@@ -284,6 +288,8 @@ public sealed class MemoryGateTests
     [InlineData("0,0,0,1,1,0,0,0,9223372036854775807")]
     public void Malformed_limits_cannot_enter_the_log(string limits) =>
         Assert.NotNull(TestCommands.ValidateAt(FeatureLevel.Current, "MEMORYLIMITS", limits));
+
+    private static void ChangeNothing(OperationWriter writer) => writer.Add("DEL", "no command writes this key");
 
     private static long KeyBytes(TestLog log) =>
         Enumerable.Range(0, Core.Limits.DatabasesMax).Sum(i => log.State.TableOf(i) is { Count: > 0 } table ? table.Memory.Bytes : 0);

@@ -24,7 +24,7 @@ public sealed class TreeTests
             var key = KeyOf(random.Below(keys));
             var cursor = tree.Find(TestLog.Bytes(key));
             Assert.Equal(model.ContainsKey(key), cursor.IsFound);
-            if (cursor.IsFound) Assert.Equal(model[key], TestLog.Text(cursor.Value));
+            if (cursor.IsFound) LongText.AssertEqual(model[key], TestLog.Text(cursor.Value));
             Assert.Equal(cursor.IsFound, tree.TryGet(TestLog.Bytes(key), out var found));
             Assert.True(found.SequenceEqual(cursor.Value));
             Assert.Equal(cursor.Index, tree.CountBefore(TestLog.Bytes(key)));
@@ -105,7 +105,7 @@ public sealed class TreeTests
     public void Batch_edit_matches_a_reference_list(int seed, int keys, int valueBytesMax)
     {
         var random = new TestRandom((ulong)seed);
-        var model = new SortedList<string, string>(StringComparer.Ordinal);
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
         for (var step = 0; step < LongRun.Count(80, 400); step++)
         {
@@ -253,7 +253,8 @@ public sealed class TreeTests
         foreach (var (key, value) in elements)
         {
             Assert.True(cursor.IsFound);
-            Assert.Equal((key, value), (TestLog.Text(cursor.Key), TestLog.Text(cursor.Value)));
+            LongText.AssertEqual(key, TestLog.Text(cursor.Key));
+            LongText.AssertEqual(value, TestLog.Text(cursor.Value));
             cursor.MoveNext();
         }
 
@@ -261,7 +262,7 @@ public sealed class TreeTests
         for (var i = elements.Count - 1; i >= 0; i--)
         {
             Assert.True(cursor.MovePrevious());
-            Assert.Equal(elements[i].Value, TestLog.Text(cursor.Value));
+            LongText.AssertEqual(elements[i].Value, TestLog.Text(cursor.Value));
         }
 
         Assert.False(cursor.MovePrevious());

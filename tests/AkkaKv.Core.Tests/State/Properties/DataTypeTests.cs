@@ -70,8 +70,11 @@ public sealed class DataTypeTests
         AssertSnapshotLoads(source);
         StateCopies.AssertBackupRestores(source);
         StateCopies.AssertSlotsAndDefinitionsMove(source);
-        AssertDumpsRestore(source);
-        AssertExportLoads(source);
+
+        var exported = Export(source);
+        var elements = ItemsOf(source).ConvertAll(ElementsOf);
+        AssertSameValues(elements, exported, RestoreDumps(source));
+        AssertSameValues(elements, exported, Load(exported));
     }
 
     private static void AssertSnapshotLoads(TestLog source)
@@ -80,10 +83,10 @@ public sealed class DataTypeTests
         verifier.Append(TestStorage.Encode(source.State));
         verifier.Complete();
 
-        Assert.Equal(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));
+        LongText.AssertEqual(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));
     }
 
-    private static void AssertDumpsRestore(TestLog source)
+    private static TestLog RestoreDumps(TestLog source)
     {
         var target = TestLog.AtLevel(FeatureLevel.Current);
         foreach (var key in ItemsOf(source).Select(static item => TestLog.Text(item.Key)))
@@ -93,7 +96,7 @@ public sealed class DataTypeTests
             Assert.Equal("OK", target.Do("RESTORE", key, "0", dump));
         }
 
-        AssertSameValues(source, target);
+        return target;
     }
 
     private static string DumpAsLargeCommand(TestLog source, string key) => source.Run(writer =>
@@ -102,16 +105,16 @@ public sealed class DataTypeTests
         writer.Add("DUMP", key);
     });
 
-    private static void AssertExportLoads(TestLog source)
+    private static TestLog Load(byte[] exported)
     {
         var (target, reader) = (TestLog.AtLevel(FeatureLevel.Current), new ReplyReader());
-        for (var rest = Export(source).AsSpan(); reader.Read(rest, out var command, out var consumed) == OperationStatus.Done;)
+        for (var rest = exported.AsSpan(); reader.Read(rest, out var command, out var consumed) == OperationStatus.Done;)
         {
             Assert.DoesNotMatch("^-[A-Z]", target.Do([.. command!.Items.Select(static argument => TestLog.Text(argument.Bytes.Span))]));
             rest = rest[consumed..];
         }
 
-        AssertSameValues(source, target);
+        return target;
     }
 
     /// <summary>Returns a store whose keys all have the type. Each was written by the type's commands.</summary>
@@ -168,10 +171,10 @@ public sealed class DataTypeTests
     }
 
     /// <summary>Redis's formats do not keep all auxiliary elements, such as the numbers of a stream's consumers.</summary>
-    private static void AssertSameValues(TestLog source, TestLog target)
+    private static void AssertSameValues(List<string> elements, byte[] exported, TestLog target)
     {
-        Assert.Equal(ItemsOf(source).Select(ElementsOf), ItemsOf(target).Select(ElementsOf));
-        Assert.Equal(TestLog.Text(Export(source)), TestLog.Text(Export(target)));
+        LongText.AssertEqual(elements, ItemsOf(target).Select(ElementsOf));
+        Assert.True(exported.AsSpan().SequenceEqual(Export(target)), "The copy has another export than its source.");
     }
 
     /// <summary>

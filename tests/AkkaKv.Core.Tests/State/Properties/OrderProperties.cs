@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Tests.State;
 public sealed class OrderProperties
 {
     private const string Key = "{k}ey";
-    private const string Greedy = " local t = {} for i = 1, 70 do t[i] = string.rep('x', 1000000) end";
+    private const string Greedy = " return #string.rep('x', 70000000)";
 
     private readonly TestLog _steady = TestLog.AtLevel(FeatureLevel.Current);
     private readonly TestLog _restarted = TestLog.AtLevel(FeatureLevel.Current);
@@ -56,8 +56,8 @@ public sealed class OrderProperties
     private static void AssertListed(OrderModel model, string reply)
     {
         var listed = reply == "[]" ? [] : reply[1..^1].Split(", ");
-        if (model.IsOrdered) Assert.Equal(model.Texts, listed);
-        else Assert.Equal(model.Texts.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+        if (model.IsOrdered) LongText.AssertEqual(model.Texts, listed);
+        else LongText.AssertEqual(model.Texts.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
     private void RunRandomCommand(OrderModel model, bool isSet, List<string> names, bool mayExpire)
@@ -132,7 +132,7 @@ public sealed class OrderProperties
     private string Do(params string[] command)
     {
         var reply = _steady.Do(command);
-        Assert.Equal(reply, _restarted.Do(command));
+        LongText.AssertEqual(reply, _restarted.Do(command));
         Assert.Equal((_steady.State.Checksum, _steady.State.MemoryBytes), (_restarted.State.Checksum, _restarted.State.MemoryBytes));
         return reply;
     }

@@ -13,7 +13,7 @@ internal static class StateCopies
         var target = TestLog.AtLevel(FeatureLevel.Current);
 
         Assert.Equal($"{source.State.Count}", TestRestore.Of(source.State).RunOn(target));
-        Assert.Equal(KeysOf(source.State), KeysOf(target.State));
+        LongText.AssertEqual(KeysOf(source.State), KeysOf(target.State));
         AssertSameDefinitions(source.State, target.State);
     }
 
@@ -31,7 +31,7 @@ internal static class StateCopies
         var unmoved = source.Copy();
         unmoved.Timestamp = second.Timestamp;
         Array.ForEach([unmoved, second], static store => store.Do("SCRIPT", "LIMIT"));
-        Assert.Equal(KeysOf(unmoved.State, onlyVisible: true), KeysOf(second.State, onlyVisible: true));
+        LongText.AssertEqual(KeysOf(unmoved.State, onlyVisible: true), KeysOf(second.State, onlyVisible: true));
         AssertSameDefinitions(source.State, second.State);
     }
 
