@@ -6,6 +6,7 @@ namespace AkkaKv.Core.Tests.Operations;
 /// <summary>
 /// Applying a command blocks other clients, so a command with many elements must cost much less than one command per element.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class BulkCommandTests
 {
     private readonly TestLog _log = new();

@@ -9,6 +9,7 @@ namespace AkkaKv.Core.Tests.Operations;
 /// <summary>
 /// Tests the encoding of commands and requests. The bytes come from peers, so any input must be either parsed or rejected.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class CodecTests
 {
     private readonly OperationReader _reader = new();

@@ -5,6 +5,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
+[Trait("Speed", "Slow")]
 public sealed class CopiedItemsTests
 {
     private const int Keys = 20_000;

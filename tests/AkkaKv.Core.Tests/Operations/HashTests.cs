@@ -3,6 +3,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the hash commands: the examples in Redis's documentation, its errors, and random commands against a dictionary.</summary>
+[Trait("Speed", "Slow")]
 public sealed class HashTests
 {
     private const string WrongType = "-WRONGTYPE Operation against a key holding the wrong kind of value";

@@ -7,6 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests that a command beyond the ordinary budget is refused without effect, and then runs as a large one (rule R27).</summary>
+[Trait("Speed", "Slow")]
 public sealed class LargeOperationTests
 {
     private const int MiB = 1024 * 1024;

@@ -8,6 +8,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests that large values are not copied, so that many clients with unread replies do not each hold a copy.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LargeValueCopyTests
 {
     private const int Length = 8_000_000;

@@ -7,6 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests that level 4 replaces the fixed limits with settings, and that level 3 keeps them as they were released.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LimitsByLevelTests
 {
     private const int MiB = 1024 * 1024;

@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the list commands: the examples in Redis's documentation, its errors, and random commands against a plain list.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ListTests
 {
     private const string TooMuchWork = "-ERR too much work for one command: others would have to wait";

@@ -10,6 +10,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests rule R32. The log's time stands still unless a test advances it.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LockScriptTests
 {
     private static readonly string Claim = LockValue.ClaimOf(Guid.AllBitsSet, new string('x', 1_000));

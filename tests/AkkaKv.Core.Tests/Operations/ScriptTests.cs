@@ -6,6 +6,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests scripts that run in the log. The expected replies were compared with Redis.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ScriptTests
 {
     private const string Release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";

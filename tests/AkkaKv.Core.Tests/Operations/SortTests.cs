@@ -3,6 +3,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
+[Trait("Speed", "Slow")]
 public sealed class SortTests
 {
     private readonly TestLog _log = new();

@@ -11,6 +11,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests what filters and sketches share: memory, budgets, rollback, Redis's encoding, and hostile values.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SparseValueTests
 {
     /// <summary>For each command group: how a value is created, with <c>#</c> for its size, and how items are added.</summary>

@@ -5,6 +5,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
+[Trait("Speed", "Slow")]
 public sealed class StreamDumpTests
 {
     /// <summary>Five entries, one of them deleted. All Redis versions encode them identically.</summary>

@@ -5,6 +5,7 @@ namespace AkkaKv.Core.Tests.Operations;
 /// <summary>
 /// Tests the stream commands: the examples in Redis's documentation, and random commands against <see cref="StreamModel"/>.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class StreamTests
 {
     private readonly TestLog _log = new();

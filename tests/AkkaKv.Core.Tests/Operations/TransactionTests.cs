@@ -6,6 +6,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests that EXEC is atomic and that its work is bounded.</summary>
+[Trait("Speed", "Slow")]
 public sealed class TransactionTests
 {
     private const int Megabyte = 1024 * 1024;

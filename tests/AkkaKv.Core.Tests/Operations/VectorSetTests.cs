@@ -14,6 +14,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the commands of vector sets, their distances, and how they are dumped and exported.</summary>
+[Trait("Speed", "Slow")]
 public sealed class VectorSetTests
 {
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);

@@ -6,6 +6,7 @@ namespace AkkaKv.Core.Tests.Replication;
 /// Short random runs with lost, duplicated and reordered messages, crashes and rival leaders. The simulation covers this in depth; these
 /// runs give quick feedback.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class ChaosTests
 {
     public static TheoryData<int, bool> Seeds

@@ -8,6 +8,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests the writes that wait for eviction (rule R23).</summary>
+[Trait("Speed", "Slow")]
 public sealed class EvictionQueueTests
 {
     private const int Max = 2_000_000;

@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests rule R23 with an eviction policy.</summary>
+[Trait("Speed", "Slow")]
 public sealed class EvictionTests
 {
     private const int Max = 1_000_000;

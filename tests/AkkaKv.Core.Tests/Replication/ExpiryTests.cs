@@ -3,6 +3,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests that keys expire at the same point for the clients of all servers (rule R14).</summary>
+[Trait("Speed", "Slow")]
 public sealed class ExpiryTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests that long indexing leaves the replica's thread to heartbeats and reads (rule R34).</summary>
+[Trait("Speed", "Slow")]
 public sealed class IndexingDelayTests
 {
     private const string CreateJson = "FT.CREATE i ON JSON SCHEMA $.v[*] AS v NUMERIC";

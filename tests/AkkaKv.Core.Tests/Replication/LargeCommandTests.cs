@@ -8,6 +8,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests commands that exceed the ordinary budget and are applied off the replication thread (rule R27).</summary>
+[Trait("Speed", "Slow")]
 public sealed class LargeCommandTests
 {
     /// <summary>Increments a counter, and then does about three times the work that an ordinary command may.</summary>

@@ -3,6 +3,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests that large values from many clients stay within the flow-control limits, and that every client gets a reply.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LargeValueTests
 {
     private const int ValueBytes = 1_000_000;

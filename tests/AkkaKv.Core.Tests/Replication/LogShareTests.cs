@@ -4,6 +4,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Servers whose log has the smallest share, 8 MiB, under entries of the largest size that is not uploaded.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LogShareTests
 {
     private const int ShareBytes = 8 << 20;

@@ -5,6 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests that short writes do not queue behind all long or expensive requests (rule R18).</summary>
+[Trait("Speed", "Slow")]
 public sealed class LowPriorityRequestTests
 {
     /// <summary>A value that is too short for an upload.</summary>

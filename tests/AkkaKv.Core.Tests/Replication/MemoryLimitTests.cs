@@ -3,6 +3,7 @@ using AkkaKv.Core.Search;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests rule R23 without eviction.</summary>
+[Trait("Speed", "Slow")]
 public sealed class MemoryLimitTests
 {
     private const int Empty = 205_000;

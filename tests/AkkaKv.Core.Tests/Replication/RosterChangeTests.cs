@@ -3,6 +3,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Changes of the servers (M1 to M10), in simulated time. A server's ordinal is its id minus one.</summary>
+[Trait("Speed", "Slow")]
 public sealed class RosterChangeTests
 {
     [Fact]

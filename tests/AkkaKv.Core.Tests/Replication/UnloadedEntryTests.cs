@@ -6,6 +6,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests replicas with more unapplied log than they keep in memory (rule R11).</summary>
+[Trait("Speed", "Slow")]
 public sealed class UnloadedEntryTests
 {
     private const int Overwrites = 200;

@@ -9,6 +9,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests commands that enter the log in chunks (rule R28).</summary>
+[Trait("Speed", "Slow")]
 public sealed class UploadTests
 {
     private const int MiB = 1024 * 1024;

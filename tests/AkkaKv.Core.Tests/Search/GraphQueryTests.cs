@@ -3,6 +3,7 @@ using AkkaKv.Core.Search;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests queries of an HNSW field whose graph exists. The vectors are the points of a line.</summary>
+[Trait("Speed", "Slow")]
 public sealed class GraphQueryTests
 {
     private const int Documents = 3000;

@@ -5,6 +5,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests a graph that follows a tree (rule R35).</summary>
+[Trait("Speed", "Slow")]
 public sealed class GraphTests
 {
     private readonly GraphFixture _fixture = new(seed: 1);

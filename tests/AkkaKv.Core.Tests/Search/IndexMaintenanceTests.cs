@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests rule R34: when an index is built and updated, and what queries see meanwhile.</summary>
+[Trait("Speed", "Slow")]
 public sealed class IndexMaintenanceTests
 {
     private const string Create = "FT.CREATE i SCHEMA t TAG n NUMERIC w TEXT";

@@ -4,6 +4,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests how the memory of indexes is estimated and limited (rule R34).</summary>
+[Trait("Speed", "Slow")]
 public sealed class IndexMemoryTests
 {
     private const string Create = "FT.CREATE i PREFIX 1 k SCHEMA w TEXT t TAG n NUMERIC";

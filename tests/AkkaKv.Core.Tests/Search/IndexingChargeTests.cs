@@ -5,6 +5,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests what a query in the log pays for the writes before it (rule R34).</summary>
+[Trait("Speed", "Slow")]
 public sealed class IndexingChargeTests
 {
     private const int Megabyte = 1_000_000;

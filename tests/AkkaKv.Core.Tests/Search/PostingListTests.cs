@@ -4,6 +4,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.Search;
 
+[Trait("Speed", "Slow")]
 public sealed class PostingListTests
 {
     private static readonly byte[][] Terms = [.. new[] { "", "a", "ab", "b", new string('x', 2000) }.Select(Encoding.ASCII.GetBytes)];

@@ -3,6 +3,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>In each case, a script repeats a command whose work is far above what the sizes of its input and result suggest.</summary>
+[Trait("Speed", "Slow")]
 public sealed class QueryCostTests
 {
     private const string Vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2";

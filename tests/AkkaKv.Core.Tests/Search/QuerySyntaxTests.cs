@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
+[Trait("Speed", "Slow")]
 public sealed class QuerySyntaxTests
 {
     private const string Parameters = "PARAMS 10 w WORLD t `x} | {red` n 2 v floats:0,0 bad floats:NaN,0";

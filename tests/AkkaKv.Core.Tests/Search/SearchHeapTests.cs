@@ -10,6 +10,7 @@ namespace AkkaKv.Core.Tests.Search;
 /// Each scenario runs without them first, which measures the rest of the heap. These tests must not run in parallel with others.
 /// </summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed class SearchHeapTests(ITestOutputHelper output)
 {
     /// <summary>The live heap may be this many times the count. Once all work is done, the count may not be larger by more.</summary>

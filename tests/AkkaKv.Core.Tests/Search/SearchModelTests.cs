@@ -8,6 +8,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Compares random queries with a scan of the keys, on data that is large enough for every plan.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SearchModelTests
 {
     private const int Keys = 600;

@@ -8,6 +8,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Queries over all shards equal those of one store (rule S8).</summary>
+[Trait("Speed", "Slow")]
 public sealed partial class ShardedQueryTests : IDisposable
 {
     private const string Vector = "PARAMS 2 q floats:3,4 DIALECT 2";

@@ -7,6 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests the old versions that running queries keep, and the end of a query that keeps too many (rule R34).</summary>
+[Trait("Speed", "Slow")]
 public sealed class SlowQueryTests
 {
     private const int Documents = 200;

@@ -3,6 +3,7 @@ using AkkaKv.Core.Search;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests VSIM on a set whose graph exists.</summary>
+[Trait("Speed", "Slow")]
 public sealed class VectorSetGraphTests
 {
     private readonly GraphCache _graphs = new(GraphThresholds.Default, files: null, new HeapTable());

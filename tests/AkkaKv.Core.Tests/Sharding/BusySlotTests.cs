@@ -8,6 +8,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Sharding;
 
 /// <summary>Moves the slot of the tag <c>{a}</c> while clients write its keys.</summary>
+[Trait("Speed", "Slow")]
 public sealed class BusySlotTests : IDisposable
 {
     private const int Slot = 15495;

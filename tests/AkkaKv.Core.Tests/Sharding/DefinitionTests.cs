@@ -9,6 +9,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Sharding;
 
 /// <summary>Users, functions and scripts in a deployment (rule S6).</summary>
+[Trait("Speed", "Slow")]
 public sealed class DefinitionTests : IDisposable
 {
     private static readonly string Open = UserList.Open.ToString();

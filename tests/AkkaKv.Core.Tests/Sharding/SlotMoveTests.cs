@@ -10,6 +10,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Sharding;
 
 /// <summary>Rules S1 to S5 without replication. The tag <c>{a}</c> has the slot that most tests move.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SlotMoveTests : IDisposable
 {
     private const int Slot = 15495;

@@ -7,6 +7,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Tests lock-free reads on other threads while the replica's thread writes (rule R7).</summary>
+[Trait("Speed", "Slow")]
 public sealed class ConcurrentReadTests
 {
     private const int Steps = 20_000;

@@ -4,6 +4,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>A short command can produce gigabytes. The work of an entry must stay bounded, without losing any command.</summary>
+[Trait("Speed", "Slow")]
 public sealed class EntryBudgetTests
 {
     private const int Megabyte = 1024 * 1024;

@@ -4,6 +4,7 @@ using AkkaKv.Core.Tests.Replication;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>A full heap has no room for a second copy of a long value while a snapshot is read.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LongSnapshotRecordTests
 {
     private const int LongBytes = 6 << 20;

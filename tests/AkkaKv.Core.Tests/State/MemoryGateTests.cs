@@ -7,6 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Tests how the logged memory limits decide what an entry does (rule R23).</summary>
+[Trait("Speed", "Slow")]
 public sealed class MemoryGateTests
 {
     private const long Plenty = 1L << 40;

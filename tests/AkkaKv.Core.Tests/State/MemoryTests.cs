@@ -11,6 +11,7 @@ namespace AkkaKv.Core.Tests.State;
 /// <summary>These tests measure the heap of the whole process, so they must not run in parallel with others.</summary>
 [CollectionDefinition(nameof(MemoryTests), DisableParallelization = true)]
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed class MemoryTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Prefetching has no visible effect, so these tests check that hints lead to the right page and never throw.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PrefetcherTests
 {
     private const int Elements = 2_000;

@@ -4,6 +4,7 @@ using AkkaKv.Core.Tests.Replication;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Rule R31: a snapshot that is not the state, or that could not be restored, fails its verification.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SnapshotVerificationTests
 {
     private const string LongName = "too-long-for-the-sequenced-form-which-allows-sixty-four-bytes-at-most";

@@ -5,6 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>What a restore does to functions and scripts, and what it accepts, from level 6 on (rule R26).</summary>
+[Trait("Speed", "Slow")]
 public sealed class StagedDefinitionTests
 {
     private readonly TestLog _source = TestLog.AtLevel(FeatureLevel.V6);

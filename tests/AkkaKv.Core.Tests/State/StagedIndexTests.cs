@@ -4,6 +4,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>What a restore or an import does to search indexes (rule R26).</summary>
+[Trait("Speed", "Slow")]
 public sealed class StagedIndexTests
 {
     private readonly TestLog _source = TestLog.AtLevel(FeatureLevel.V6);

@@ -10,6 +10,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Rule R26 at one replica.</summary>
+[Trait("Speed", "Slow")]
 public sealed class StagingTests
 {
     private const string Library = "#!lua name=lib\nredis.register_function('one', function() return 1 end)";

@@ -6,6 +6,7 @@ using AkkaKv.Core.Tests.Replication;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>The running checksum (rule R25) differs when results differ, and only then.</summary>
+[Trait("Speed", "Slow")]
 public sealed class StateChecksumTests
 {
     [Fact]

@@ -14,6 +14,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations.Json;
 
 /// <summary>The cost of large documents, and documents from outside: dumps and staged elements.</summary>
+[Trait("Speed", "Slow")]
 public sealed class JsonStorageTests
 {
     private static readonly Lazy<TestLog> TenMegabytes = new(static () =>

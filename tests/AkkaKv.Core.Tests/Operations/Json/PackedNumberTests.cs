@@ -5,6 +5,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations.Json;
 
 /// <summary>The arrays of numbers that Redis 8.8 saves in a binary form.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PackedNumberTests
 {
     private const int HalfTag = 84;

@@ -10,6 +10,7 @@ namespace AkkaKv.Core.Tests.Operations.Memory;
 
 /// <summary>Reads a log with long values, many arguments and uploaded transactions within small allowances.</summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed class ChangeLogHeapTests
 {
     private const int AllowanceMin = 256 * 1024;

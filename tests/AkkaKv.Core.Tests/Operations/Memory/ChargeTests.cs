@@ -9,6 +9,7 @@ namespace AkkaKv.Core.Tests.Operations.Memory;
 /// small for what it took. There it must be refused in time, or make do with less.
 /// </summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed partial class ChargeTests
 {
     /// <summary>A command may hold this multiple of its limit, and <see cref="SlackBytes"/> more.</summary>

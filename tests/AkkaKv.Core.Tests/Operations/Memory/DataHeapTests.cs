@@ -11,6 +11,7 @@ namespace AkkaKv.Core.Tests.Operations.Memory;
 /// capacity, and while a snapshot is loaded.
 /// </summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed class DataHeapTests(ITestOutputHelper output)
 {
     private const double KeptFactor = 1.15, LoadingFactor = 1.2;

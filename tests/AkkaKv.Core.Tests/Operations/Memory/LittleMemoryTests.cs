@@ -7,6 +7,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations.Memory;
 
 /// <summary>What commands do with little memory. <see cref="ChargeTests"/> checks that they keep to it.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LittleMemoryTests
 {
     private const long LittleBytes = 256 * 1024;

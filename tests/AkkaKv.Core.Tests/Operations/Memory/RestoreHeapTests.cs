@@ -7,6 +7,7 @@ namespace AkkaKv.Core.Tests.Operations.Memory;
 
 /// <summary>Compares the memory of a restore with the real heap. A slot move fills its staging area in the same way.</summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Speed", "Slow")]
 public sealed class RestoreHeapTests
 {
     private const int ValueBytes = 12_000_000, ChunkBytes = 240 * 1024;

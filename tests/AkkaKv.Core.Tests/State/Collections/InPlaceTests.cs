@@ -5,6 +5,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.State.Collections;
 
 /// <summary>Elements are written in place, but holders of an earlier version of the collection never see a change.</summary>
+[Trait("Speed", "Slow")]
 public sealed class InPlaceTests
 {
     private static readonly byte[] Key = TestLog.Bytes("k");

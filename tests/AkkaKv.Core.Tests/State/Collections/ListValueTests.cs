@@ -3,6 +3,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.State.Collections;
 
 /// <summary>Compares <see cref="ListValue"/> with a simple list model.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ListValueTests
 {
     [Theory]

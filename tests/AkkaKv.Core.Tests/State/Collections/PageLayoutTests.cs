@@ -8,6 +8,7 @@ namespace AkkaKv.Core.Tests.State.Collections;
 /// <summary>
 /// A replica that loaded a snapshot has a different page layout than one that applied the log. The difference must not be observable.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class PageLayoutTests
 {
     private readonly KeyValueState _grown;

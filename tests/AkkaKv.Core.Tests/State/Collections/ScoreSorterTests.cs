@@ -2,6 +2,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
+[Trait("Speed", "Slow")]
 public sealed class ScoreSorterTests
 {
     [Theory]

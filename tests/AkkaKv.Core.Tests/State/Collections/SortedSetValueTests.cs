@@ -3,6 +3,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.State.Collections;
 
 /// <summary>Compares <see cref="SortedSetValue"/> with a simple sorted model.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SortedSetValueTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.State.Collections;
 
 /// <summary>Compares <see cref="Tree"/> with simple list models.</summary>
+[Trait("Speed", "Slow")]
 public sealed class TreeTests
 {
     private readonly List<(Tree Tree, List<(string Key, string Value)> Elements)> _versions = [];

@@ -15,6 +15,7 @@ namespace AkkaKv.Core.Tests.State;
 /// Takes every registered data type through every way in which a value is stored or copied. The values come from the syntax lines of the
 /// type's commands, after its <see cref="TypeExamples"/> if it has any. <see cref="StoredStateProperties"/> searches for odd values.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class DataTypeTests
 {
     private const int Keys = 4;

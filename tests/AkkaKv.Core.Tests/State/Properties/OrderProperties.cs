@@ -7,6 +7,7 @@ namespace AkkaKv.Core.Tests.State;
 /// Runs random commands on one hash or set, around the thresholds of the sequenced form, against an <see cref="OrderModel"/>. A second
 /// replica is replaced by its own snapshot at random points.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class OrderProperties
 {
     private const string Key = "{k}ey";

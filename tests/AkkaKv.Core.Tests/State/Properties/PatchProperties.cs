@@ -8,6 +8,7 @@ using AkkaKv.Core.Tests.Replication;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>A patch turns the staged version of a key into the current one, and no patch leaves an invalid key.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PatchProperties
 {
     private readonly TestLog _source = TestLog.AtLevel(FeatureLevel.Current);

@@ -6,6 +6,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Whatever commands can create comes back whole: from a snapshot, a backup, a slot move and DUMP.</summary>
+[Trait("Speed", "Slow")]
 public sealed class StoredStateProperties
 {
     /// <summary>The variable asks for a longer search.</summary>

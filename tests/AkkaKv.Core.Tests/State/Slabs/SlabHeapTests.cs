@@ -2,6 +2,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.State;
 
+[Trait("Speed", "Slow")]
 public sealed class SlabHeapTests
 {
     private const int Keys = 20_000;

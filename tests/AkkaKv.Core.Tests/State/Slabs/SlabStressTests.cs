@@ -7,6 +7,7 @@ namespace AkkaKv.Core.Tests.State;
 /// Runs every kind of reader beside a writer that frees, reuses, moves and restores records all the time. Each value can be checked by
 /// itself: it is its key, and then one repeated letter. A freed block is poisoned, so no reader can take it for a value.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class SlabStressTests
 {
     private const int Steps = 6_000;
