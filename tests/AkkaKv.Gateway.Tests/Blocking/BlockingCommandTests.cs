@@ -187,18 +187,31 @@ public class BlockingCommandTests : GatewayTestBase
         waiter.Send("CLIENT TRACKING ON\r\nGET k\r\nSUBSCRIBE c\r\n");
         for (var i = 0; i < 3; i++)
             waiter.Read();
+        var (started, timeouts) = (Environment.TickCount64, 0);
         waiter.Send(command + "\r\n");
         for (var i = 0; i < 100; i++)
         {
             Assert.Equal("1", _other.Do("PUBLISH", "c", "m"));
-            Assert.Equal("[message, c, m]", waiter.Read().ToString());
+            Assert.Equal("[message, c, m]", ReadPush());
         }
 
         Assert.Equal("OK", _other.Do("SET", "k", "a"));
-        Assert.Equal("[invalidate, [k]]", waiter.Read().ToString());
+        Assert.Equal("[invalidate, [k]]", ReadPush());
         if (reply == "[l, b]")
             _other.Do("RPUSH", "l", "b");
         Assert.Equal(reply, waiter.Read().ToString());
+
+        // On a loaded machine the timeout can pass before the last push. The client then blocks again.
+        string ReadPush()
+        {
+            var next = waiter.Read().ToString();
+            if (next != reply || reply == "[l, b]")
+                return next;
+            Assert.True(++timeouts < 20, "The pushes wait for the timeout.");
+            Assert.True(Environment.TickCount64 - started >= timeouts * 850, "A push has ended the wait.");
+            waiter.Send(command + "\r\n");
+            return ReadPush();
+        }
     }
 
     /// <summary>The stalled client's socket is full, so the element could not be delivered to it either.</summary>
