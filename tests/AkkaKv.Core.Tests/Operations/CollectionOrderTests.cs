@@ -8,6 +8,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the order of small hashes and sets, and the two forms of a <see cref="NameMap"/>.</summary>
+[Trait("Speed", "Slow")]
 public sealed class CollectionOrderTests
 {
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.V6);

@@ -3,6 +3,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the commands of Bloom and cuckoo filters, and their error rates. Hashing has no seed, so the rates are fixed.</summary>
+[Trait("Speed", "Slow")]
 public sealed class FilterTests
 {
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);

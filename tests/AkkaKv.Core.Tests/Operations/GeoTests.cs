@@ -5,6 +5,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>Tests the geo commands: the examples in Redis's documentation, its errors, and random searches against a full scan.</summary>
+[Trait("Speed", "Slow")]
 public sealed class GeoTests
 {
     private readonly TestLog _log = new();

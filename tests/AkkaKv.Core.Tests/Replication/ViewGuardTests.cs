@@ -7,6 +7,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Replication;
 
+[Trait("Speed", "Slow")]
 public sealed class ViewGuardTests
 {
     /// <summary>The share of old versions in <see cref="_heap"/>.</summary>

@@ -3,6 +3,7 @@ using AkkaKv.Core.Search;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests that what a graph keeps beyond its estimate stays within the share of old versions (rule R35).</summary>
+[Trait("Speed", "Slow")]
 public sealed class GraphMemoryTests
 {
     private const int Elements = 1_500;

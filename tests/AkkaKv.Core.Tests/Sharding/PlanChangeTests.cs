@@ -5,6 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Sharding;
 
 /// <summary>Moves that are cancelled, or whose target does not reply. The tag <c>{a}</c> has the slot that the tests move.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PlanChangeTests : IDisposable
 {
     private const int Slot = 15495;

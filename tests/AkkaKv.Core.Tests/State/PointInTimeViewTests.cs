@@ -5,6 +5,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
+[Trait("Speed", "Slow")]
 public sealed class PointInTimeViewTests
 {
     /// <summary>

@@ -6,6 +6,7 @@ using Node = System.Text.Json.Nodes.JsonNode;
 namespace AkkaKv.Core.Tests.Operations.Json;
 
 /// <summary>Compares random writes with the same changes to the runtime's own document model.</summary>
+[Trait("Speed", "Slow")]
 public sealed class JsonEditTests
 {
     private static readonly JsonSerializerOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
