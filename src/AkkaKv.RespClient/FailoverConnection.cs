@@ -27,7 +27,7 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
 
     public RespValue Execute(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
-        var isRead = command.Count > 0 && !Session.IsInTransaction && CommandTraits.IsRead(Arg.Text(command[0]), [.. command.Skip(1)]);
+        var isRead = command.Count > 0 && !Session.IsInTransaction && IsRepeatable(Arg.Text(command[0]), [.. command.Skip(1)]);
         for (var attempt = 1; ; attempt++)
         {
             EnsureConnected();
@@ -168,4 +168,8 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
         _lostServer = _servers.Current;
         _servers.MoveNext();
     }
+
+    /// <summary>A blocking read is not repeated: XREAD with <c>$</c> would miss the entries that were added meanwhile.</summary>
+    private static bool IsRepeatable(string name, ReadOnlyMemory<byte>[] arguments) =>
+        CommandTraits.IsRead(name, arguments) && !CommandTraits.IsBlocking(name, arguments);
 }

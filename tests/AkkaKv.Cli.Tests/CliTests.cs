@@ -112,7 +112,8 @@ public sealed class CliTests
     [InlineData("FT.CURSOR READ index 1")]
     [InlineData("CLUSTER RESET")]
     [InlineData("UNKNOWN a")]
-    public void Write_is_not_retried_when_its_connection_is_lost(string command)
+    [InlineData("XREAD BLOCK 0 STREAMS a $")]
+    public void Write_or_blocking_read_is_not_retried_when_its_connection_is_lost(string command)
     {
         using var dying = new ScriptedServer("");
         using var next = new ScriptedServer("+OK\r\n");
