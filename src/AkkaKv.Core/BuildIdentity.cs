@@ -1,3 +1,4 @@
+using AkkaKv.Core.Replication;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -7,10 +8,10 @@ namespace AkkaKv.Core;
 internal static class BuildIdentity
 {
     /// <summary>
-    /// The version ids of the assemblies of the modules and of those below them, combined. The compiler derives each from the content.
+    /// The version ids of the assemblies of the core and of those that it uses, combined. The compiler derives each from the content.
     /// </summary>
     public static ulong Current { get; } = StandardModules.All.Select(static module => module.GetType())
-        .Concat([typeof(Entry), typeof(LuaMachine), typeof(ReplyWriter)])
+        .Concat([typeof(Replica), typeof(Entry), typeof(LuaMachine), typeof(ReplyWriter)])
         .Select(static type => type.Module.ModuleVersionId).Distinct()
         .Aggregate(0UL, static (combined, id) => combined ^ BitConverter.ToUInt64(id.ToByteArray()));
 }
