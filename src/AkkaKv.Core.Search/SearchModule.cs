@@ -14,6 +14,8 @@ internal sealed class SearchModule : Module
 {
     public override IDerivedDefinitions Definitions { get; } = new IndexDefinitions();
 
+    public override IEnumerable<SystemTable> Tables => [IndexTable.Table, IndexDebt.Table];
+
     public override DataType[] CreateTypes() => [new VectorSetType()];
 
     public override Operation[] CreateOperations() =>

@@ -12,6 +12,9 @@ internal abstract class Module
     /// <summary>The definitions for <see cref="CreateDerivedState"/>. Exactly one module of a process has them.</summary>
     public virtual IDerivedDefinitions? Definitions => null;
 
+    /// <summary>The tables that the module has in the system database.</summary>
+    public virtual IEnumerable<SystemTable> Tables => [];
+
     /// <summary>Is called once in a process.</summary>
     public virtual DataType[] CreateTypes() => [];
 

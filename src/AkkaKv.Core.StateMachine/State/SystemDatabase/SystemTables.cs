@@ -6,7 +6,7 @@ using static AkkaKv.Core.State.KeptByRestore;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>The state machine's tables in the system database. A module adds those of its <see cref="IDerivedDefinitions"/>.</summary>
+/// <summary>The state machine's tables in the system database. A module adds its <see cref="Module.Tables"/>.</summary>
 internal static class SystemTables
 {
     /// <summary>Maps SHA-1s to the sources from SCRIPT LOAD, until SCRIPT FLUSH.</summary>
@@ -39,11 +39,12 @@ internal static class SystemTables
     /// <summary>At other shards: maps SHA-1s to the sources that SCRIPT LOAD has stored here, until they arrive from shard 0.</summary>
     public static readonly SystemTable UnsharedScripts = new("unshared", AtOtherShards);
 
-    private static readonly ImmutableArray<SystemTable> All =
+    private static readonly ImmutableArray<SystemTable> Own =
         [LoadedScripts, RecentScripts, LongLimit, LimitIsStaged, Libraries, Functions, ConfiguredUsers, OfferedParts, UnsharedScripts];
 
     /// <summary>Returns the tables that a restore keeps in one case.</summary>
-    public static IEnumerable<SystemTable> KeptIn(KeptByRestore situation) => All.Where(table => table.Kept.HasFlag(situation));
+    public static IEnumerable<SystemTable> KeptIn(KeptByRestore situation) =>
+        Own.Concat(ModuleTable.All.SelectMany(static module => module.Tables)).Where(table => table.Kept.HasFlag(situation));
 
     /// <summary>Returns true for the names of <see cref="LoadedScripts"/> and <see cref="RecentScripts"/>.</summary>
     public static bool HoldsSources(ReadOnlySpan<byte> name) => LoadedScripts.HasName(name) || RecentScripts.HasName(name);
