@@ -184,7 +184,8 @@ public class BlockingCommandTests : GatewayTestBase
     {
         var waiter = Fixture.Connect();
         waiter.Do("HELLO", "3");
-        waiter.Send("CLIENT TRACKING ON\r\nGET k\r\nSUBSCRIBE c\r\n");
+        var keys = Enumerable.Range(0, 20).Select(static i => $"k{i}").ToList();
+        waiter.Send($"CLIENT TRACKING ON\r\nMGET {string.Join(' ', keys)}\r\nSUBSCRIBE c\r\n");
         for (var i = 0; i < 3; i++)
             waiter.Read();
         var (started, timeouts) = (Environment.TickCount64, 0);
@@ -195,8 +196,16 @@ public class BlockingCommandTests : GatewayTestBase
             Assert.Equal("[message, c, m]", ReadPush());
         }
 
-        Assert.Equal("OK", _other.Do("SET", "k", "a"));
-        Assert.Equal("[invalidate, [k]]", ReadPush());
+        // An invalidation that follows a timeout may have waited for it, so another one is tried.
+        foreach (var key in keys)
+        {
+            var before = timeouts;
+            Assert.Equal("OK", _other.Do("SET", key, "a"));
+            Assert.Equal($"[invalidate, [{key}]]", ReadPush());
+            if (timeouts == before)
+                break;
+        }
+
         if (reply == "[l, b]")
             _other.Do("RPUSH", "l", "b");
         Assert.Equal(reply, waiter.Read().ToString());
@@ -207,7 +216,7 @@ public class BlockingCommandTests : GatewayTestBase
             var next = waiter.Read().ToString();
             if (next != reply || reply == "[l, b]")
                 return next;
-            Assert.True(++timeouts < 20, "The pushes wait for the timeout.");
+            Assert.True(++timeouts < keys.Count, "The pushes wait for the timeout.");
             Assert.True(Environment.TickCount64 - started >= timeouts * 850, "A push has ended the wait.");
             waiter.Send(command + "\r\n");
             return ReadPush();

@@ -8,7 +8,7 @@ using AkkaKv.Gateway.Tests.Routing;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests blocking reads of streams.</summary>
-public sealed class BlockingStreamReadTests : GatewayTestBase
+public class BlockingStreamReadTests : GatewayTestBase
 {
     private readonly RawClient _other;
 

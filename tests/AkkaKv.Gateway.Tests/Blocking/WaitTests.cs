@@ -5,14 +5,22 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests that WAIT and WAITAOF report only confirmed replicas, and do not block other clients.</summary>
-public sealed class WaitTests : IDisposable
+public class WaitTests : TransportTestBase, IDisposable
 {
-    private readonly GatewayFixture _fixture = new(settings => settings with { Threads = 1 });
+    private readonly GatewayFixture _fixture;
     private readonly RawClient _client;
 
-    public WaitTests() => _client = _fixture.Connect();
+    public WaitTests()
+    {
+        _fixture = Open(settings => settings with { Threads = 1 });
+        _client = _fixture.Connect();
+    }
 
-    public void Dispose() => _fixture.Dispose();
+    public void Dispose()
+    {
+        _fixture.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void Acknowledged_write_is_already_on_a_majority()

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests the CLIENT subcommands that describe, kill and pause connections.</summary>
-public sealed class ClientCommandTests : ClientTestBase
+public class ClientCommandTests : ClientTestBase
 {
     [Fact]
     public void Client_list_describes_the_state_of_a_connection()
@@ -69,6 +69,14 @@ public sealed class ClientCommandTests : ClientTestBase
     [InlineData("CLIENT UNBLOCK x", "ERR value is not an integer or out of range")]
     public void Errors_match_Redis(string command, string error) =>
         Assert.Equal("-" + error, Client.Do(command.Split(' ')));
+
+    [Fact]
+    public void Quit_replies_and_closes_the_connection()
+    {
+        Client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");
+        Assert.Equal("+OK\r\n+OK\r\n", Client.ReadToEnd());
+        Assert.Equal("1", Fixture.Connect().Do("GET", "a"));
+    }
 
     [Fact]
     public void Client_kill_disconnects_matching_clients()

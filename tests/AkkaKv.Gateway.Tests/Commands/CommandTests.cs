@@ -365,12 +365,4 @@ public sealed class CommandTests : ClientTestBase
         "CONFIG GET maxcl* => [maxclients, 50]",
         "CONFIG SET appendonly yes => OK",
         "CONFIG RESETSTAT => OK");
-
-    [Fact]
-    public void Quit_replies_and_closes_the_connection()
-    {
-        Client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");
-        Assert.Equal("+OK\r\n+OK\r\n", Client.ReadToEnd());
-        Assert.Equal("1", Fixture.Connect().Do("GET", "a"));
-    }
 }

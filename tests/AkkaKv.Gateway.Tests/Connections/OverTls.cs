@@ -1,4 +1,6 @@
 using AkkaKv.Gateway.Tests.Blocking;
+using AkkaKv.Gateway.Tests.Commands;
+using AkkaKv.Gateway.Tests.Monitoring;
 using AkkaKv.Gateway.Tests.Security;
 
 namespace AkkaKv.Gateway.Tests.Connections;
@@ -15,6 +17,16 @@ public static class OverTls
     }
 
     public sealed class BlockingCommand : BlockingCommandTests
+    {
+        protected override bool UsesTls => true;
+    }
+
+    public sealed class BlockingStreamRead : BlockingStreamReadTests
+    {
+        protected override bool UsesTls => true;
+    }
+
+    public sealed class ClientCommand : ClientCommandTests
     {
         protected override bool UsesTls => true;
     }
@@ -54,12 +66,22 @@ public static class OverTls
         protected override bool UsesTls => true;
     }
 
+    public sealed class Monitoring : MonitoringTests
+    {
+        protected override bool UsesTls => true;
+    }
+
     public sealed class PipelineBatching : PipelineBatchingTests
     {
         protected override bool UsesTls => true;
     }
 
     public sealed class SlowClient : SlowClientTests
+    {
+        protected override bool UsesTls => true;
+    }
+
+    public sealed class Wait : WaitTests
     {
         protected override bool UsesTls => true;
     }

@@ -76,10 +76,13 @@ public sealed class ReservationTests : IDisposable
 
     /// <summary>The replica holds a write until it replies, even if its client has gone.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Long_request_waits_for_the_reply_to_another_and_shorter_ones_pass_it(bool disconnects)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task Long_request_waits_for_the_reply_to_another_and_shorter_ones_pass_it(bool disconnects, bool usesTls)
     {
+        _fixture = new(static settings => settings with { ClientBytesMax = 5 * MiB }, usesTls: usesTls);
         var (first, second, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         var id = first.Do("CLIENT", "ID");
         var request = HoldLongWrite(first);

@@ -3,15 +3,23 @@ using System.Globalization;
 namespace AkkaKv.Gateway.Tests.Monitoring;
 
 /// <summary>Tests the monitoring features: INFO statistics, SLOWLOG, LATENCY and MONITOR.</summary>
-public sealed class MonitoringTests : IDisposable
+public class MonitoringTests : TransportTestBase, IDisposable
 {
-    private readonly GatewayFixture _fixture = new(
-        static settings => settings with { OutputLimits = settings.OutputLimits with { Normal = new(256 * 1024, 0, 0) } });
+    private readonly GatewayFixture _fixture;
     private readonly RawClient _client;
 
-    public MonitoringTests() => _client = _fixture.Connect();
+    public MonitoringTests()
+    {
+        _fixture = Open(
+            static settings => settings with { OutputLimits = settings.OutputLimits with { Normal = new(256 * 1024, 0, 0) } });
+        _client = _fixture.Connect();
+    }
 
-    public void Dispose() => _fixture.Dispose();
+    public void Dispose()
+    {
+        _fixture.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void Commands_and_errors_are_counted_by_their_kinds()

@@ -176,11 +176,14 @@ public sealed class AclCommandTests
         Assert.Equal(64, admin.Do("ACL", "GENPASS").Length);
     }
 
-    [Fact]
-    public void Unauthenticated_client_is_disconnected_after_login_timeout()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Unauthenticated_client_is_disconnected_after_login_timeout(bool usesTls)
     {
+        var timeout = TimeSpan.FromSeconds(usesTls ? 3 : 0.1); // It limits the handshake too.
         using var fixture = new GatewayFixture(
-            settings => settings with { Users = UserList.WithPassword("secret"), LoginDeadline = TimeSpan.FromMilliseconds(100) });
+            settings => settings with { Users = UserList.WithPassword("secret"), LoginDeadline = timeout }, usesTls: usesTls);
         Assert.Equal("", fixture.Connect().ReadToEnd());
     }
 }
