@@ -44,7 +44,10 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
     /// <summary>Returns the options of a single server whose lease and requests survive the pauses of a loaded machine.</summary>
     public static KeyValueStoreOptions PatientOptionsFor(string folder) => OptionsFor(folder) with
     {
-        Lease = TimeSpan.FromSeconds(10), RequestTimeout = Wait.Timeout, StartupTimeout = Wait.Timeout, ClientThreads = 1,
+        Lease = TimeSpan.FromSeconds(10),
+        RequestTimeout = Wait.Timeout,
+        StartupTimeout = Wait.Timeout,
+        ClientThreads = 1,
     };
 
     /// <summary>Returns the options of each server of a cluster of three.</summary>
