@@ -34,7 +34,9 @@ internal static class SearchAccess
         public PartCollector? Parts => (read.Derived as CollectedParts)?.Parts;
 
         /// <summary>This server's vector graphs; null to scan all vectors.</summary>
-        public GraphCache? Graphs => (GraphCache?)read.Inputs.Cache;
+        public GraphCache? Graphs => read.Local?.Graphs;
+
+        public LocalSearch? Local => (LocalSearch?)read.Inputs.Cache;
 
         public CursorHandover? Handover => (CursorHandover?)read.Inputs.Cursor;
     }

@@ -12,6 +12,12 @@ namespace AkkaKv.Core.Search;
 /// <summary>Search indexes and vector sets.</summary>
 internal sealed class SearchModule : Module
 {
+    /// <summary>The dialect of a query that names none.</summary>
+    public static ClusterSetting DefaultDialect { get; } =
+        ClusterSetting.OfModule("search-default-dialect", initial: 1, min: 1, QueryOptions.DialectMax, FeatureLevel.V7);
+
+    public override IEnumerable<ClusterSetting> Settings => [DefaultDialect];
+
     public override IDerivedDefinitions Definitions { get; } = new IndexDefinitions();
 
     public override IEnumerable<SystemTable> Tables => [IndexTable.Table, IndexDebt.Table];
@@ -23,6 +29,7 @@ internal sealed class SearchModule : Module
         // Search indexes
         new FtAggregate(), new FtAliasAdd(), new FtAliasDel(), new FtAliasUpdate(), new FtAlter(), new FtCreate(), new FtDropIndex(),
         new FtInfo(), new FtList(), new FtPart(), new FtSearch(), new FtTagVals(), new IndexSettled(), new IndexState(),
+        new FtDrop(), new FtExplain(), new FtExplainCli(), new FtProfile(),
 
         // Vector sets
         new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),
@@ -32,7 +39,10 @@ internal sealed class SearchModule : Module
     public override Categories? CategoryOf(string group) => group == SearchCommand.GroupName ? Categories.Search : null;
 
     public override ConnectionCommand[] CreateConnectionCommands() =>
-        [ConnectionCommand.NotAllowed(SearchCommand.GroupName, "ft.cursor", FeatureLevel.V6)];
+    [
+        ConnectionCommand.NotAllowed(SearchCommand.GroupName, "ft.config", FeatureLevel.V7),
+        ConnectionCommand.NotAllowed(SearchCommand.GroupName, "ft.cursor", FeatureLevel.V6),
+    ];
 
     public override DerivedState CreateDerivedState(Databases databases, KeyHash hash) => new IndexMaintainer(databases, hash);
 }

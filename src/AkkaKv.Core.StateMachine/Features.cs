@@ -79,6 +79,7 @@ internal sealed record Features
         HasMemoryLimits = true,
         ChargesTemporaryMemory = true,
         KeepsPackedFloats = true,
+        HasCorrectedQueries = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -223,6 +224,9 @@ internal sealed record Features
 
     /// <summary>Packed 16-bit and 32-bit floats stay exact in RESTORE, and are printed with the digits that Redis prints.</summary>
     public bool KeepsPackedFloats { get; private init; }
+
+    /// <summary>Queries of derived state have the syntax, the order of ties and the replies of Redis 8.</summary>
+    public bool HasCorrectedQueries { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

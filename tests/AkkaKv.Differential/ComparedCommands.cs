@@ -18,8 +18,8 @@ internal static class ComparedCommands
     public static HashSet<string> InCategory(Connection server, string category) =>
         [.. server.Send("ACL", "CAT", category).Items!.Select(name => name.Text.Replace('|', ' ').ToUpperInvariant())];
 
-    /// <summary>Returns false for a container of subcommands, for help, and for cursors, whose ids each server chooses.</summary>
+    /// <summary>Returns false for containers of subcommands, help, settings, and cursors, whose ids each server chooses.</summary>
     public static bool IsComparable(string name) =>
-        !Step.IsContainer(name) && name is not ("FT.CURSOR READ" or "FT.CURSOR DEL")
+        !Step.IsContainer(name) && name is not ("FT.CURSOR READ" or "FT.CURSOR DEL" or "FT.CONFIG GET" or "FT.CONFIG SET")
         && !name.EndsWith(" HELP", StringComparison.Ordinal);
 }

@@ -35,7 +35,7 @@ internal sealed record Step(IReadOnlyList<string> Arguments, Via Via = Via.Direc
         _ => 0,
     });
 
-    public static bool IsContainer(string name) => name is "OBJECT" or "XGROUP" or "XINFO" or "JSON.DEBUG" or "FT.CURSOR";
+    public static bool IsContainer(string name) => name is "OBJECT" or "XGROUP" or "XINFO" or "JSON.DEBUG" or "FT.CURSOR" or "FT.CONFIG";
 
     public bool Has(params string[] options) => Arguments.Skip(1).Intersect(options, StringComparer.OrdinalIgnoreCase).Any();
 

@@ -12,11 +12,14 @@ internal static class DocumentOrder
     private const int DocumentCost = 2 * IndexReader.SortCost;
 
     /// <param name="key">Null for the order of the last writes.</param>
-    public static IEnumerable<Hit> Sort(IndexReader reader, List<long> ids, ISortKey? key) =>
-        key is null ? ByVersion(reader, ids) : new Ranking(key, isDescending: false).Top(reader, ids, ids.Count);
+    public static IEnumerable<Hit> Sort(IndexReader reader, List<long> ids, ISortKey? key)
+    {
+        var ties = TieOrder.At(reader.Context.Features);
+        return key is null ? ByVersion(reader, ids, ties) : new Ranking(key, isDescending: false, ties).Top(reader, ids, ids.Count);
+    }
 
     /// <summary>Gives the order of a <see cref="Ranking"/> without a key. For all documents, sorting numbers is much faster.</summary>
-    private static IEnumerable<Hit> ByVersion(IndexReader reader, List<long> ids)
+    private static IEnumerable<Hit> ByVersion(IndexReader reader, List<long> ids, TieOrder ties)
     {
         var cost = IndexReader.CostOfVisiting(ids.Count, reader.Content.Documents.Count) + (DocumentCost * (long)ids.Count);
         if (!reader.Budget.Visit(cost) || !reader.Budget.Allocate(DocumentBytes * (long)ids.Count)) return [];
@@ -36,8 +39,13 @@ internal static class DocumentOrder
         Comparison<int> byKey = (left, right) => KeyIn(records[left]).SequenceCompareTo(KeyIn(records[right]));
         foreach (var entry in SortAndFindTies(numbers, order, ..))
         {
-            TakeDistinctiveBytes(records, order.AsSpan(entry), numbers.AsSpan(entry));
-            foreach (var similar in SortAndFindTies(numbers, order, entry)) order.AsSpan(similar).Sort(byKey);
+            for (var i = entry.Start.Value; i < entry.End.Value && ties.IsShorterFirst; i++)
+                numbers[i] = (ulong)KeyIn(records[order[i]]).Length;
+            foreach (var tied in SortAndFindTies(numbers, order, entry))
+            {
+                TakeDistinctiveBytes(records, order.AsSpan(tied), numbers.AsSpan(tied));
+                foreach (var similar in SortAndFindTies(numbers, order, tied)) order.AsSpan(similar).Sort(byKey);
+            }
         }
 
         return order.Select(i => new Hit(ids[i], records[i], null));

@@ -18,6 +18,8 @@ internal sealed class GroupStep(int[] keys, Reducer[] reducers, Columns output) 
     /// <summary>For each key that is a list, the index of the current item.</summary>
     private readonly int[] _items = new int[keys.Length];
 
+    public string Name => "Grouper";
+
     public IEnumerable<Value[]> Transform(IEnumerable<Value[]> rows, PipelineRun run)
     {
         var numbers = new DistinctTuples(run);

@@ -65,7 +65,8 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     public void Sort(RowOrder order, long? countMax)
     {
         var isLimited = _steps is [.., LimitStep] and not [.., SortStep, LimitStep];
-        _steps.Insert(_steps.Count - (isLimited ? 1 : 0), new SortStep(order) { CountMax = countMax });
+        var reversesTies = !IsGrouped && TieOrder.At(options.Context.Features, order.EndsDescending).IsReversed;
+        _steps.Insert(_steps.Count - (isLimited ? 1 : 0), new SortStep(order, reversesTies) { CountMax = countMax });
     }
 
     public void Limit(RowRange range) => _steps.Add(new LimitStep(range, readsAll: _isFiltered));
@@ -88,10 +89,11 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     /// <param name="areParts">True if the rows come from <see cref="TransformPart"/>.</param>
     public IEnumerable<Value[]> Transform(IEnumerable<Value[]> rows, bool isPaged, bool areParts = false)
     {
+        rows = Measure("Loader", rows);
         for (var i = areParts ? RowSteps.Count : 0; i < _steps.Count; i++)
         {
             if (_steps[i] is SortStep sort) Bound(sort, _steps[(i + 1)..], isPaged);
-            rows = _steps[i].Transform(rows, run);
+            rows = Pass(rows, _steps[i]);
         }
 
         return rows;
@@ -105,11 +107,16 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     {
         var steps = RowSteps;
         var next = _steps.ElementAtOrDefault(steps.Count);
-        if (next is SortStep sort) Bound(sort, _steps[(steps.Count + 1)..], isPaged);
-        if (next is SortStep { CountMax: not null }) steps.Add(next);
+        if (next is SortStep sort)
+        {
+            Bound(sort, _steps[(steps.Count + 1)..], isPaged);
+            sort.OnlySelects = true;
+            if (sort.CountMax is not null) steps.Add(sort);
+        }
+
         if (next is LimitStep { Range.End: var end })
             steps.Add(new LimitStep(new RowRange(0, end), readsAll: steps.Exists(static step => step is FilterStep)));
-        return steps.Aggregate(rows, (input, step) => step.Transform(input, run));
+        return steps.Aggregate(Measure("Loader", rows), Pass);
     }
 
     /// <summary>Lets a sort keep only the rows that the later steps use.</summary>
@@ -120,6 +127,10 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
         else if (!isPaged && later.TrueForAll(static step => step is ApplyStep or FilterStep))
             sort.CountMax ??= DefaultSortCount;
     }
+
+    private IEnumerable<Value[]> Pass(IEnumerable<Value[]> rows, IStep step) => Measure(step.Name, step.Transform(rows, run));
+
+    private IEnumerable<Value[]> Measure(string name, IEnumerable<Value[]> rows) => options.Context.Profiler?.Measure(name, rows) ?? rows;
 
     private Expression Parse(byte[] text)
     {

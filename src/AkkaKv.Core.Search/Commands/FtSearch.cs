@@ -13,9 +13,10 @@ internal sealed class FtSearch() : IndexQuery(
         + "[SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] [DIALECT dialect]",
     "Returns the documents that match a query.")
 {
-    protected override string? Read(ref Execution x, IndexReader reader)
+    public override string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader)
     {
-        if (Parse(x.Arguments, reader.Definition, reader.Budget, out var options, out var query) is { } error) return error;
+        if (Parse(arguments, reader.Definition, reader.Context, reader.Budget, out var options, out var query) is { } error)
+            return error;
         var results = new SearchResults(reader, query, options);
         if (results.Error is not null) return results.Error;
 
@@ -26,9 +27,10 @@ internal sealed class FtSearch() : IndexQuery(
         return null;
     }
 
-    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    public override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
     {
-        if (Parse(arguments, reader.Definition, reader.Budget, out var options, out var query) is { } error) return error;
+        if (Parse(arguments, reader.Definition, reader.Context, reader.Budget, out var options, out var query) is { } error)
+            return error;
         var results = new SearchResults(reader, query, options);
         if (results.Error is not null) return results.Error;
 
@@ -43,9 +45,10 @@ internal sealed class FtSearch() : IndexQuery(
         return null;
     }
 
-    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    public override string? Merge(ref Execution x, scoped RequestArguments arguments, MergeInput input)
     {
-        if (Parse(x.Arguments, index.Index.Definition, budget, out var options, out var query) is { } error) return error;
+        var (index, context, parts, budget) = input;
+        if (Parse(arguments, index.Index.Definition, context, budget, out var options, out var query) is { } error) return error;
         var (total, rows) = (0L, new List<SearchRow>());
         foreach (var part in parts)
         {
@@ -56,21 +59,23 @@ internal sealed class FtSearch() : IndexQuery(
         if (budget.IsExhausted) return null;
         if (query.Nearest is { Count: var nearest })
         {
-            rows.Sort(SearchRow.Order(static row => new SortValue(row.Distance), isDescending: false));
+            rows.Sort(SearchRow.Order(static row => new SortValue(row.Distance), isDescending: false, TieOrder.Current));
             (total, rows) = (Math.Min(total, nearest), rows[..(int)Math.Min(rows.Count, nearest)]);
         }
 
         // Without SORTBY, the values are distances or scores.
-        rows.Sort(SearchRow.Order(static row => row.Value, options.SortBy is null ? query.Nearest is null : options.IsDescending));
+        var isDescending = options.SortBy is null ? query.Nearest is null : options.IsDescending;
+        rows.Sort(SearchRow.Order(static row => row.Value, isDescending, TieOrder.At(context.Features, options.IsDescending)));
         var first = (int)Math.Min(options.Offset, rows.Count);
         new SearchReply(options).Write(x.Reply, total, rows.GetRange(first, (int)Math.Min(options.Count, rows.Count - first)));
         return null;
     }
 
     private static string? Parse(
-        RequestArguments arguments, IndexDefinition definition, WorkBudget budget, out SearchOptions options, out Query query)
+        RequestArguments arguments, IndexDefinition definition, QueryContext context, WorkBudget budget, out SearchOptions options,
+        out Query query)
     {
-        (options, query) = (new SearchOptions(definition, budget), null!);
+        (options, query) = (new SearchOptions(definition, context, budget), null!);
         return options.Read(arguments) ?? QueryParser.Parse(arguments[2], definition, options.Query, budget, out query);
     }
 }

@@ -21,14 +21,14 @@ internal sealed class FtList() : SearchCommand(647, "FT._LIST", "Lists the index
 
 internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "Lists the different tags of a field.")
 {
-    protected override string? Read(ref Execution x, IndexReader reader)
+    public override string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader)
     {
-        if (Find(reader, x[2], out var tags) is { } error) return error;
+        if (Find(reader, arguments[2], out var tags) is { } error) return error;
         if (!reader.Budget.IsExhausted && x.Budget.TryHold(reader.Budget.HeapBytes)) Write(x.Reply, tags);
         return null;
     }
 
-    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    public override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
     {
         if (Find(reader, arguments[2], out var tags) is { } error) return error;
         part.Add(tags.Count);
@@ -36,10 +36,11 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
         return null;
     }
 
-    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    public override string? Merge(ref Execution x, scoped RequestArguments arguments, MergeInput input)
     {
+        var budget = input.Budget;
         var tags = new List<byte[]>();
-        foreach (var part in parts)
+        foreach (var part in input.Parts)
         {
             for (var left = part.TakeCount(); left > 0 && budget.Visit(IndexReader.SeekCost); left--)
                 if (part.TakeText() is var tag && budget.Allocate(HeapSize.OfBytes(tag.Length))) tags.Add(tag.ToArray());
@@ -74,103 +75,5 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
     {
         reply.Set(tags.Count);
         for (var i = 0; i < tags.Count && !reply.IsTooLong; i++) reply.Bulk(Terms.TextOf(tags[i]).AsSpan());
-    }
-}
-
-/// <summary>
-/// Has the members that clients read. node-redis 4 reads them by position, and throws if there are too few, so those up to the stop words
-/// have a fixed order.
-/// </summary>
-internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the definition and the size of an index.")
-{
-    private const double Megabyte = 1024 * 1024;
-
-    /// <summary>The members besides the definition, the counts and the sizes.</summary>
-    private const int OtherMembers = 7;
-
-    /// <summary>It reports the progress of a build instead of waiting for it.</summary>
-    public override bool MustWaitFor(IndexSnapshot index) => index.IsBehind && index.Listed?.Index.IsBuilt != false;
-
-    public override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part)
-    {
-        IndexFigures.Of(x, index, part.Budget, part.Slots).Write(part);
-        return null;
-    }
-
-    protected override string UnknownError(ReadOnlySpan<byte> name) => "Unknown index name";
-
-    protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
-    {
-        var figures = IndexFigures.Of(x, index, budget, slots: null);
-        if (budget.Visit(index.Listed!.Index.Encoded.Length)) Write(x.Reply, index.Listed, figures);
-        return null;
-    }
-
-    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
-    {
-        Write(x.Reply, index, IndexFigures.Sum(parts));
-        return null;
-    }
-
-    private static void Write(ReplyWriter reply, ListedIndex index, IndexFigures figures)
-    {
-        (string Name, long Value)[] counts =
-        [
-            ("num_docs", figures[Figure.Documents]), ("max_doc_id", figures[Figure.Documents]), ("num_terms", figures[Figure.Terms]),
-            ("num_records", figures[Figure.Postings]),
-        ];
-        var (definition, sizes) = (index.Index.Definition, SizesOf(figures));
-        foreach (var isResp3 in reply.PerProtocol())
-        {
-            reply.Map(DefinitionReply.MembersOf(definition) + counts.Length + sizes.Length + OtherMembers);
-            DefinitionReply.Write(reply, index.Name, definition, isResp3);
-            foreach (var (name, count) in counts) reply.Field(name, count);
-            foreach (var (name, size) in sizes) WriteFigure(reply, name, size);
-            reply.Field("hash_indexing_failures", figures[Figure.Failures]);
-            reply.Field("indexing", Math.Min(1, figures[Figure.Builds]));
-            WriteFigure(reply, "percent_indexed", figures.Progress);
-
-            // An index has no garbage to collect. Cursors belong to one server, so a reply in the log cannot count them.
-            WriteEmptyMap(reply, "gc_stats"u8);
-            WriteEmptyMap(reply, "cursor_stats"u8);
-            DefinitionReply.WriteStopWords(reply, definition);
-            WriteFigure(reply, "total_index_memory_sz_mb", figures[Figure.MemoryBytes] / Megabyte);
-            WriteFailures(reply, figures);
-        }
-    }
-
-    /// <summary>The figures about structures that only Redis has, such as the offsets of words, are 0.</summary>
-    private static (string Name, double Value)[] SizesOf(IndexFigures figures) =>
-    [
-        ("inverted_sz_mb", figures[Figure.PostingBytes] / Megabyte), ("vector_index_sz_mb", figures[Figure.VectorBytes] / Megabyte),
-        ("total_inverted_index_blocks", 0), ("offset_vectors_sz_mb", 0), ("doc_table_size_mb", figures[Figure.RecordBytes] / Megabyte),
-        ("sortable_values_size_mb", 0), ("key_table_size_mb", figures[Figure.IdBytes] / Megabyte),
-        ("records_per_doc_avg", (double)figures[Figure.Postings] / Math.Max(1, figures[Figure.Records])),
-        ("bytes_per_record_avg", (double)figures[Figure.PostingBytes] / Math.Max(1, figures[Figure.Postings])),
-        ("offsets_per_term_avg", 0), ("offset_bits_per_record_avg", 0),
-    ];
-
-    private static void WriteFigure(ReplyWriter reply, string name, double value)
-    {
-        reply.Bulk(name);
-        reply.Double(value);
-    }
-
-    private static void WriteEmptyMap(ReplyWriter reply, ReadOnlySpan<byte> name)
-    {
-        reply.Bulk(name);
-        reply.Map(0);
-    }
-
-    private static void WriteFailures(ReplyWriter reply, IndexFigures figures)
-    {
-        reply.Bulk("Index Errors"u8);
-        reply.Map(4);
-        reply.Field("indexing failures", figures[Figure.Failures]);
-        reply.Bulk("last indexing error"u8);
-        reply.Bulk(figures.Failure is var (_, reason) ? reason : "N/A"u8);
-        reply.Bulk("last indexing error key"u8);
-        reply.Bulk(figures.Failure is var (key, _) ? key : "N/A"u8);
-        reply.Field("background indexing status", figures[Figure.BuildsWithoutMemory] > 0 ? "OOM failure" : "OK");
     }
 }

@@ -16,7 +16,7 @@ internal static class QueryArguments
     /// <summary>Takes the next option, if it is one of these.</summary>
     public static bool TryRead(this QueryOptions options, ref ArgumentReader reader, IndexDefinition definition)
     {
-        if (reader.TryTake("DIALECT"u8)) options.Dialect = (int)reader.TakeInteger(1, 4);
+        if (reader.TryTake("DIALECT"u8)) options.Dialect = (int)reader.TakeInteger(1, QueryOptions.DialectMax);
         else if (reader.TryTake("PARAMS"u8)) ReadParameters(ref reader, options);
         else if (reader.TryTake("INFIELDS"u8)) options.InFields = TextFieldsOf(reader.TakeList(), definition);
         else if (reader.TryTake("NOSTOPWORDS"u8)) options.KeepsStopWords = true;

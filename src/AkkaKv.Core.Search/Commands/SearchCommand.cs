@@ -15,11 +15,14 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 {
     public const string GroupName = "search";
 
-    public sealed override int Level => FeatureLevel.V6;
+    public override int Level => FeatureLevel.V6;
 
     public sealed override bool NeedsCaller => true;
 
     internal sealed override bool MayUseDerivedState => true;
+
+    /// <summary>False for a command that is kept out of the log, so that its replies and costs can change in any release.</summary>
+    protected virtual bool RunsInLog => true;
 
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
@@ -53,6 +56,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
+        if (x.IsInLog && !RunsInLog)
+            return $"ERR {Name.ToUpperInvariant()} is not allowed in a script or transaction that writes or is slow; send it by itself";
+
         // Arguments are parsed as numbers or converted to lower case, which takes far longer than copying them.
         for (var i = 1; i < x.Count; i++) budget.Visit(x[i].Length);
         var error = budget.IsExhausted ? null : Execute(ref x, budget);
@@ -102,7 +108,8 @@ internal abstract class IndexRead(int code, string line, string summary, Command
         // pinned transaction or through the log.
         if (!x.IsInLog && opened is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
         if (budget.IsExhausted) return null;
-        if (index.Listed is not { Index.Definition: var definition }) return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1]);
+        if (index.Listed is not { Index.Definition: var definition })
+            return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1], x.Features);
         try
         {
             if (!x.IsInLog) budget.Poll(index.ThrowIfReleased);
@@ -116,7 +123,7 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     }
 
     /// <summary>Returns the error for an unknown index. Its text differs between Redis's commands, and clients match it.</summary>
-    protected virtual string UnknownError(ReadOnlySpan<byte> name) => $"{Errors.Quote(name)}: no such index";
+    protected virtual string UnknownError(ReadOnlySpan<byte> name, Features features) => $"{Errors.Quote(name)}: no such index";
 
     /// <summary>Reads an index that exists, but may not have all documents yet.</summary>
     protected abstract string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget);
@@ -125,15 +132,19 @@ internal abstract class IndexRead(int code, string line, string summary, Command
 /// <summary>A read that needs all documents of its index. It never answers from a part of them.</summary>
 internal abstract class IndexQuery(int code, string line, string summary) : ShardedRead(code, line, summary)
 {
-    public sealed override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part) =>
-        WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Graphs = x.Read.Graphs }, part);
+    public sealed override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part)
+    {
+        var context = QueryContext.Of(x, index.Listed!, part.DefaultDialect);
+        return WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Context = context }, part);
+    }
+
+    /// <param name="arguments">The command's own begin at index 2. FT.PROFILE passes a part of its arguments.</param>
+    public abstract string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader);
+
+    public abstract string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part);
 
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
         index.IsTooLarge ? MemoryError(x[1])
         : index.IsBehind ? BuildingError(x[1])
-        : Read(ref x, new IndexReader(index, budget) { Graphs = x.Read.Graphs });
-
-    protected abstract string? Read(ref Execution x, IndexReader reader);
-
-    protected abstract string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part);
+        : Read(ref x, x.Arguments, new IndexReader(index, budget) { Context = QueryContext.Of(x, index.Listed!) });
 }

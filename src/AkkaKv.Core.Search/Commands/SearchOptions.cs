@@ -5,12 +5,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The arguments of FT.SEARCH after the query.</summary>
-internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budget)
+internal sealed class SearchOptions(IndexDefinition definition, QueryContext context, WorkBudget budget)
 {
     private const int DefaultCount = 10;
     private const int ArgumentCost = 8;
 
-    public QueryOptions Query { get; } = new();
+    public QueryOptions Query { get; } = new(context);
 
     /// <summary>The conditions of FILTER, GEOFILTER and INKEYS, which hold beside the query.</summary>
     public List<QueryNode> Filters { get; } = [];

@@ -63,14 +63,22 @@ internal sealed class SearchResults
         var count = Math.Min(range.Count, ids.Count - first);
         var isRanked = SortKey is null && Scores.MayDiffer(_reader.Definition, _filter);
         var scores = count > 0 && (isRanked || _options.WithScores) ? new Scores(_reader, _filter, ids, _options.Query) : null;
-        var ranking = isRanked ? new Ranking(scores, isDescending: true) : new Ranking(SortKey, _options.IsDescending);
+        var profiler = _reader.Context.Profiler;
+        if (scores is not null) profiler?.EndStage("Scorer", ids.Count);
+
+        var ties = TieOrder.At(_reader.Context.Features, _options.IsDescending);
+        var ranking = isRanked ? new Ranking(scores, isDescending: true, ties) : new Ranking(SortKey, _options.IsDescending, ties);
+        var hits = ranking.Top(_reader, ids, count == 0 ? 0 : first + count);
+        profiler?.EndStage("Sorter", hits.Count);
+
         var rows = new List<SearchRow>();
-        foreach (var hit in ranking.Top(_reader, ids, count == 0 ? 0 : first + count).Skip(first))
+        foreach (var hit in hits.Skip(first))
         {
             if (!_reader.Budget.Allocate(RowBytes)) break;
             rows.Add(RowOf(hit, scores?.Of(hit.Id) ?? 0, distances));
         }
 
+        if (_options.HasContent) profiler?.EndStage("Loader", rows.Count);
         return rows;
     }
 

@@ -24,10 +24,9 @@ internal sealed record SearchRow(ReadOnlyMemory<byte> Key, long Version, SortVal
     public ReadOnlyMemory<byte>? SortKey { get; init; }
 
     /// <summary>Returns the order of a <see cref="Ranking"/>, so that the first rows of all shards are among the first of each.</summary>
-    public static Comparison<SearchRow> Order(Func<SearchRow, SortValue?> valueOf, bool isDescending) => (left, right) =>
+    public static Comparison<SearchRow> Order(Func<SearchRow, SortValue?> valueOf, bool isDescending, TieOrder ties) => (left, right) =>
         Ranking.Compare(valueOf(left), valueOf(right), isDescending) is not 0 and var order ? order
-        : left.Version != right.Version ? left.Version.CompareTo(right.Version)
-        : left.Key.Span.SequenceCompareTo(right.Key.Span);
+        : ties.Compare(left.Version, left.Key.Span, right.Version, right.Key.Span);
 
     public static SearchRow Read(PartReader part, WorkBudget budget)
     {

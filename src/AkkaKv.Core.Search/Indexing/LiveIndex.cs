@@ -66,6 +66,8 @@ internal sealed class LiveIndex
 
     public IndexingWeight Weight { get; }
 
+    public IndexCounters Counters { get; } = new();
+
     /// <summary>The <see cref="Weight"/> of a whole build, if all keys of the table were documents.</summary>
     public long BuildBytes => Weight.Of(Table.Count, Table.ItemMemory.Bytes);
 

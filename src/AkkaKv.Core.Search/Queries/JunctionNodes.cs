@@ -9,6 +9,8 @@ internal abstract class JunctionNode(List<QueryNode> parts) : QueryNode
 
     public sealed override bool IsScored => _hasScoredPart || base.IsScored;
 
+    public sealed override IReadOnlyList<QueryNode> Children => parts;
+
     protected List<QueryNode> Parts => parts;
 
     public sealed override void AddWords(QueryWords words, int part)
@@ -40,7 +42,7 @@ internal sealed class AndNode(List<QueryNode> parts) : JunctionNode(parts)
     public override long IdsHeldFor(long candidates) =>
         Math.Min(candidates, Size) + Parts.Max(part => part.IdsHeldFor(Math.Min(candidates, Size)));
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates)
+    protected override List<long> Match(IndexReader reader, List<long>? candidates)
     {
         foreach (var part in Parts.OrderBy(static part => part.Size)) candidates = part.Filter(reader, candidates);
         return _proximity?.Filter(candidates!) ?? candidates!;
@@ -83,7 +85,7 @@ internal sealed class OrNode(List<QueryNode> parts) : JunctionNode(parts)
     public override long IdsHeldFor(long candidates) =>
         (4 * Math.Min(candidates, Size)) + Parts.Select(part => part.IdsHeldFor(candidates)).DefaultIfEmpty().Max();
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates)
+    protected override List<long> Match(IndexReader reader, List<long>? candidates)
     {
         var union = new IdUnion();
         foreach (var part in Parts) union.Add(part.Filter(reader, candidates));

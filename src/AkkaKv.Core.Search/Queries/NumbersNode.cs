@@ -15,6 +15,8 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
     private long _count;
     private long _valuesPerDocument;
 
+    public IndexField Field => @field;
+
     private long ScanCost => _count * (IndexReader.SortCost + testCost);
 
     public sealed override void Bind(IndexReader reader)
@@ -35,7 +37,7 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
 
     public sealed override long CostFor(long candidates) => Math.Min(ScanCost, ProbeCost(candidates));
 
-    public sealed override List<long> Filter(IndexReader reader, List<long>? candidates)
+    protected sealed override List<long> Match(IndexReader reader, List<long>? candidates)
     {
         var ids = new List<long>();
         if (candidates is not null && ProbeCost(candidates.Count) < ScanCost)
@@ -80,6 +82,10 @@ internal sealed class RangeNode(IndexField field, Bound low, Bound high) : Numbe
 {
     private readonly (ulong Start, ulong End) _range = RangeOf(low, high);
 
+    public Bound Low { get; } = low;
+
+    public Bound High { get; } = high;
+
     protected override bool Accepts(ulong number) => number >= _range.Start && number < _range.End;
 
     private static (ulong Start, ulong End) RangeOf(Bound low, Bound high) => (
@@ -90,6 +96,8 @@ internal sealed class RangeNode(IndexField field, Bound low, Bound high) : Numbe
 internal sealed class GeoNode(IndexField field, Area circle) : NumbersNode(field, circle.Cover(), DistanceCost)
 {
     private const int DistanceCost = 24;
+
+    public Area Circle => circle;
 
     protected override bool Accepts(ulong number) => circle.Contains(Coordinates.Of(number), out _);
 }

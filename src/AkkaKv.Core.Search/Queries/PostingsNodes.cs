@@ -19,7 +19,7 @@ internal abstract class PostingsNode : QueryNode
         IndexReader.SeekCost + IndexReader.CostOfVisiting(candidates, list.Count)
         + (Lists.Count > 1 ? IndexReader.SortCost * Math.Min(candidates, list.Count) : 0));
 
-    public sealed override List<long> Filter(IndexReader reader, List<long>? candidates)
+    protected sealed override List<long> Match(IndexReader reader, List<long>? candidates)
     {
         var union = new IdUnion();
         foreach (var list in Lists)
@@ -74,6 +74,10 @@ internal abstract class PostingsNode : QueryNode
 /// <param name="field">Null to match nothing.</param>
 internal sealed class TagNode(IndexField? field, TermPattern pattern) : PostingsNode
 {
+    public IndexField? Field => @field;
+
+    public TermPattern Pattern => pattern;
+
     protected override void AddLists(IndexReader reader)
     {
         if (field is not null) Add(reader, field, pattern);
@@ -83,6 +87,10 @@ internal sealed class TagNode(IndexField? field, TermPattern pattern) : Postings
 /// <summary>Matches a word in TEXT fields.</summary>
 internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pattern) : PostingsNode
 {
+    public IReadOnlyList<IndexField> Fields => fields;
+
+    public TermPattern Pattern => pattern;
+
     public override bool HasWords => true;
 
     protected override bool ScoresOnlyMatches => true;
@@ -115,6 +123,8 @@ internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pat
 /// <summary>Matches the documents that lack a field.</summary>
 internal sealed class MissingNode(IndexField field) : PostingsNode
 {
+    public IndexField Field => @field;
+
     protected override void AddLists(IndexReader reader) =>
         Add(reader, field, reader.Content[IndexTree.Missing], IndexContent.TermOf(field));
 }

@@ -12,6 +12,8 @@ internal abstract class QueryNode
     /// <summary>The value of <c>$weight</c>; null if the query gives none.</summary>
     public double? Weight { get; set; }
 
+    public virtual IReadOnlyList<QueryNode> Children => [];
+
     /// <summary>True if every document that matches has one of the condition's words.</summary>
     public virtual bool HasWords => false;
 
@@ -31,7 +33,14 @@ internal abstract class QueryNode
 
     /// <summary>Returns the documents that match, in ascending order. The caller must not change the list.</summary>
     /// <param name="candidates">The documents to test, in ascending order; null for all.</param>
-    public abstract List<long> Filter(IndexReader reader, List<long>? candidates);
+    public List<long> Filter(IndexReader reader, List<long>? candidates)
+    {
+        if (reader.Context.Profiler is not { } profiler) return Match(reader, candidates);
+        var start = profiler.Now;
+        var ids = Match(reader, candidates);
+        profiler.OnFiltered(this, start, ids.Count);
+        return ids;
+    }
 
     /// <summary>Adds the terms that <see cref="Bind"/> has found for the words.</summary>
     public virtual void AddWords(QueryWords words, int part)
@@ -53,6 +62,9 @@ internal abstract class QueryNode
         else if (scores.Reader.Budget.Visit(CostFor(ids.Count))) Score(scores, Filter(scores.Reader, ids), outer);
     }
 
+    /// <inheritdoc cref="Filter"/>
+    protected abstract List<long> Match(IndexReader reader, List<long>? candidates);
+
     protected virtual void ScoreParts(Scores scores, List<long> ids, ScoreWeight weight) => scores.Add(ids, weight.Factor);
 }
 
@@ -69,12 +81,14 @@ internal class AllNode : QueryNode
 
     public override long IdsHeldFor(long candidates) => candidates;
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates) => candidates ?? reader.AllIds();
+    protected override List<long> Match(IndexReader reader, List<long>? candidates) => candidates ?? reader.AllIds();
 }
 
 /// <summary>A condition that only raises the score of the documents that meet it.</summary>
 internal sealed class OptionalNode(QueryNode inner) : AllNode
 {
+    public override IReadOnlyList<QueryNode> Children => [inner];
+
     public override bool IsScored => true;
 
     public override void Bind(IndexReader reader)
@@ -91,6 +105,8 @@ internal sealed class OptionalNode(QueryNode inner) : AllNode
 
 internal sealed class NotNode(QueryNode inner) : QueryNode
 {
+    public override IReadOnlyList<QueryNode> Children => [inner];
+
     public override void Bind(IndexReader reader)
     {
         inner.Bind(reader);
@@ -101,17 +117,19 @@ internal sealed class NotNode(QueryNode inner) : QueryNode
 
     public override long IdsHeldFor(long candidates) => inner.IdsHeldFor(candidates) + (2 * candidates);
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates) =>
+    protected override List<long> Match(IndexReader reader, List<long>? candidates) =>
         IdLists.Except(candidates ?? reader.AllIds(), inner.Filter(reader, candidates));
 }
 
 /// <summary>Matches the documents with the given keys.</summary>
 internal sealed class KeysNode(List<byte[]> keys) : QueryNode
 {
+    public IReadOnlyList<byte[]> Keys => keys;
+
     public override void Bind(IndexReader reader) => Size = keys.Count;
 
     public override long CostFor(long candidates) => 2L * IndexReader.SeekCost * keys.Count;
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates) =>
+    protected override List<long> Match(IndexReader reader, List<long>? candidates) =>
         IdLists.Intersect(IdLists.Normalize([.. keys.Select(key => reader.IdOf(key)).Where(static id => id != 0)]), candidates);
 }

@@ -1,10 +1,14 @@
 namespace AkkaKv.Core.Search;
 
 /// <summary>The arguments of a command that decide what the text of its query means.</summary>
-internal sealed class QueryOptions
+internal sealed class QueryOptions(QueryContext context)
 {
+    public const int DialectMax = 4;
+
+    public QueryContext Context { get; } = context;
+
     /// <summary>From 2 on, operators bind as usual. From 3 on, replies list all matches of a JSON path.</summary>
-    public int Dialect { get; set; } = 1;
+    public int Dialect { get; set; } = context.DefaultDialect;
 
     /// <summary>The values of PARAMS, by their names in Latin-1.</summary>
     public SortedDictionary<string, byte[]> Parameters { get; } = new(StringComparer.Ordinal);
@@ -38,7 +42,11 @@ internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<V
     /// <param name="conditions">What the documents must meet apart from the text of the query.</param>
     public List<long> Find(IndexReader reader, params IReadOnlyList<QueryNode> conditions)
     {
-        var filter = conditions.Count == 0 ? Filter : new AndNode([Filter, .. conditions]);
-        return Nearest is null ? reader.Find(filter) : Nearest.Find(reader, filter);
+        var filter = FilterWith(conditions);
+        var ids = Nearest is null ? reader.Find(filter) : Nearest.Find(reader, filter);
+        reader.Context.Profiler?.OnFound(filter, Nearest, ids.Count);
+        return ids;
     }
+
+    public QueryNode FilterWith(IReadOnlyList<QueryNode> conditions) => conditions is [] ? Filter : new AndNode([Filter, .. conditions]);
 }

@@ -55,6 +55,8 @@ internal ref struct QueryParser
         if (parser._reader.Peek() >= 0) parser._reader.Fail($"unexpected '{(char)parser._reader.Peek()}'");
         if (nearest is not null) parser._distances.Add(nearest.Distances);
         if (parser._reader.Error is null && !budget.IsExhausted) query = new Query(filter ?? query.Filter, nearest, parser._distances);
+        options.Context.Counters?.AddDialect(options.Dialect);
+        options.Context.Profiler?.OnParsed();
         return parser._reader.Error;
     }
 

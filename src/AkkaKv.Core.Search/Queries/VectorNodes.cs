@@ -14,6 +14,12 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
     /// <summary>The name of the distance in replies; null if they do not show it.</summary>
     public byte[]? Name { get; set; }
 
+    /// <summary>The parameter that holds the vector, as the query spells it.</summary>
+    public byte[] Parameter { get; init; } = [];
+
+    /// <summary>True once the field's graph has answered, instead of a scan.</summary>
+    public bool HasUsedGraph { get; private set; }
+
     /// <summary>A document that is further away has no distance.</summary>
     public double Radius { get; init; } = double.PositiveInfinity;
 
@@ -58,6 +64,7 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
             Filter = (key, _) => among is null ? !reader.IsHidden(DocumentId.In(key)) : among.BinarySearch(DocumentId.In(key)) >= 0,
         };
         var found = NeighbourSearch.Run(graph, reader.Content[indexed], query, reader.Budget);
+        HasUsedGraph = found is not null;
         return found is null ? null : IdLists.Normalize(found.ConvertAll(static neighbour => DocumentId.In(neighbour.Key.Span)));
     }
 }
@@ -84,7 +91,7 @@ internal sealed class VectorRangeNode(VectorDistances distances) : QueryNode
     public override long CostFor(long candidates) =>
         _found?.Count ?? (IndexReader.CostOfVisiting(candidates, Size) + (candidates * _vectorsPerDocument * distances.Cost));
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates) => _found is not null
+    protected override List<long> Match(IndexReader reader, List<long>? candidates) => _found is not null
         ? IdLists.Intersect(_found, candidates)
         : (candidates ?? reader.AllIds()).FindAll(id => distances.Of(reader, id, paid: _vectorsPerDocument) is not null);
 }
@@ -102,7 +109,7 @@ internal sealed record Nearest(VectorDistances Distances, long Count)
 
     private List<long> Scan(IndexReader reader, List<long> ids)
     {
-        var hits = new Ranking(Distances, isDescending: false).Top(reader, ids, Count);
+        var hits = new Ranking(Distances, isDescending: false, TieOrder.At(reader.Context.Features)).Top(reader, ids, Count);
         return IdLists.Normalize([.. hits.Where(static hit => hit.Value is not null).Select(static hit => hit.Id)]);
     }
 }

@@ -3,6 +3,9 @@ namespace AkkaKv.Core.Search;
 /// <summary>Parses the clauses that search vectors.</summary>
 internal static class VectorSyntax
 {
+    /// <summary>FT.EXPLAIN shows this much of the name of a parameter.</summary>
+    private const int ShownBytesMax = 64;
+
     private const string NeedsDialect = "vector queries need DIALECT 2";
 
     /// <summary>Takes <c>=&gt;[KNN count @field $vector [name value ...] [AS name]]</c>, and its attributes.</summary>
@@ -50,14 +53,16 @@ internal static class VectorSyntax
 
         reader.PeekValue();
         var start = reader.At;
+        var text = reader.Rest;
         var blob = reader.TakeParameter();
         if (syntax.Require(ref reader, FieldKind.Vector) is not { Vector: { } format } field || reader.Error is not null) return null;
+        var parameter = text[..Math.Min(reader.At - start, ShownBytesMax)].ToArray();
         var vector = new byte[format.StoredBytes];
         var expected = format.BlobBytes;
         if (blob.Length != expected)
             reader.FailAt(start, Invalid, $"query vector blob size ({blob.Length}) does not match index's expected size ({expected})");
         else if (reader.Budget.Allocate(vector.Length) && !format.TryConvert(blob, vector))
             reader.FailAt(start, Invalid, "a component of the vector is not a finite number");
-        return new VectorDistances(field, vector) { Radius = radius };
+        return new VectorDistances(field, vector) { Radius = radius, Parameter = parameter };
     }
 }

@@ -60,8 +60,10 @@ internal sealed class IndexReader
 
     public WorkBudget Budget { get; }
 
+    public QueryContext Context { get; set; } = QueryContext.Default;
+
     /// <summary>Null in the log, where all servers must find the same neighbours.</summary>
-    public GraphCache? Graphs { get; init; }
+    public GraphCache? Graphs => Context.Local?.Graphs;
 
     public KeyComparer Comparer => _snapshot.Listed!.Index.Comparer;
 

@@ -19,12 +19,9 @@ internal interface ISortKey
     SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record);
 }
 
-/// <summary>
-/// Orders the documents of a query. Those without a value come last. As in Redis, equal ones are in the order of their last writes; those
-/// of one entry are in the order of their keys.
-/// </summary>
+/// <summary>Orders the documents of a query. Those without a value come last.</summary>
 /// <param name="key">Null if all documents are equal.</param>
-internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
+internal sealed class Ranking(ISortKey? key, bool isDescending, TieOrder ties) : IComparer<Hit>
 {
     /// <summary>The cost of comparing a document with the last of the best, and of sorting it in among them, in elements.</summary>
     private const int CompareCost = 2;
@@ -71,6 +68,6 @@ internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
         if (order != 0) return order;
         var first = new DocumentRecord(left.Record.Span);
         var second = new DocumentRecord(right.Record.Span);
-        return first.Version != second.Version ? first.Version.CompareTo(second.Version) : first.Key.SequenceCompareTo(second.Key);
+        return ties.Compare(first.Version, first.Key, second.Version, second.Key);
     }
 }

@@ -15,6 +15,9 @@ internal abstract class Module
     /// <summary>The tables that the module has in the system database.</summary>
     public virtual IEnumerable<SystemTable> Tables => [];
 
+    /// <summary>The settings on which the module's commands depend, and which CONFIG SET therefore replicates.</summary>
+    public virtual IEnumerable<ClusterSetting> Settings => [];
+
     /// <summary>Is called once in a process.</summary>
     public virtual DataType[] CreateTypes() => [];
 

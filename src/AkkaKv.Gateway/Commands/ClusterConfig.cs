@@ -43,7 +43,7 @@ internal static class ClusterConfig
     public static string? Validate(IReplicaView view, ClusterSetting setting, string text)
     {
         if (setting.Parse(text) is not { } value) return setting.Rule;
-        if (!view.State.Features.HasClusterSettings)
+        if (view.State.Level < setting.Level)
             return "it applies to all servers, and some still run an older release; upgrade them first";
         return setting == ClusterSetting.MaxMemory && view.Status.ConfiguredMemoryLimit.Max is > 0 and var max && value > max
             ? string.Create(CultureInfo.InvariantCulture, $"it exceeds a server's max-memory of {max} bytes; raise that first")

@@ -33,7 +33,7 @@ internal static class CommandTable
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands, .. ClusterCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
-        .. MemberCommands.Commands, .. ShardStateCommand.Commands, .. CursorCommands.Commands,
+        .. MemberCommands.Commands, .. ShardStateCommand.Commands, .. CursorCommands.Commands, .. SearchConfig.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =

@@ -46,7 +46,7 @@ internal static class ConfigCommands
     }
 
     /// <summary>Sets the parameters of this server, all or none. Returns an error, or null.</summary>
-    private static string? Set(GatewayContext gateway, RequestArguments arguments)
+    public static string? Set(GatewayContext gateway, RequestArguments arguments)
     {
         if (arguments.Count % 2 != 0)
             return Errors.WrongNumberOfArguments("config|set");

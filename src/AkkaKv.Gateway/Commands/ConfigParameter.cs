@@ -2,6 +2,7 @@ using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -18,7 +19,7 @@ internal readonly record struct ConfigChange(Action? Apply = null, string? Probl
 internal sealed record ConfigParameter(
     string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, ConfigChange>? Set = null)
 {
-    public static readonly ConfigParameter[] All =
+    public static ConfigParameter[] All => field ??=
     [
         Fixed("appendfsync", "always"),
         Fixed("appendonly", "yes"),
@@ -50,6 +51,7 @@ internal sealed record ConfigParameter(
             static (gateway, value) => gateway.Runtime.IdleTimeoutMilliseconds = value * 1000),
         Fixed("tracking-table-max-keys", Text(TrackedKeys.KeysMax)),
         .. ClusterConfig.Parameters,
+        .. SearchConfig.Parameters,
     ];
 
     /// <summary>The replicated setting that the parameter stands for; null for a parameter of one server.</summary>

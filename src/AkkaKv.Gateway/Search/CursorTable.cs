@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Memory;
 using AkkaKv.Resp;
@@ -25,6 +26,12 @@ internal sealed class CursorTable(TableCharge charge)
             lock (_lock)
                 return _open.Count;
         }
+    }
+
+    public CursorCounts CountOf(IndexCounters index)
+    {
+        lock (_lock)
+            return new(_open.Values.Count(entry => entry.Cursor.Index == index), _open.Count, CursorsMax);
     }
 
     /// <summary>Takes the first page of a result, and keeps the rest. Returns the error if there is no room; otherwise null.</summary>

@@ -36,8 +36,11 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
     /// <summary>Null unless the current command needs the other shards.</summary>
     private ShardedQuery? _sharded;
 
+    /// <summary>Those of the index that the current command reads; otherwise null.</summary>
+    private IndexCounters? _counters;
+
     /// <inheritdoc cref="ReadEnvironment.Cache"/>
-    public ILocalCache Cache => _graphs;
+    public ILocalCache Cache => search.Local;
 
     /// <summary>True if <see cref="DelayWrite"/> may delay any command.</summary>
     public bool ThrottlesWrites => _graphs.HoldsWrites;
@@ -70,6 +73,7 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
     {
         if (readSet.Index is not { } index)
             return null;
+        _counters = index.Listed?.Index.Counters;
         if (operation is ShardedRead && NeedsShards(index.Shard, index.Listed, caller))
             return WaitReason.Shards;
         if (!((IndexRead)operation).MustWaitFor(index))
@@ -122,9 +126,10 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
         }
     }
 
-    /// <summary>Opens the cursor and writes its first page, if a finished FT.AGGREGATE has left one instead of a reply.</summary>
+    /// <summary>Counts a finished read. If FT.AGGREGATE has left a cursor instead of a reply, opens it and writes its first page.</summary>
     public void CompleteReply()
     {
+        _counters?.CountUse();
         if (_handover?.Cursor is { } cursor && context.ReplyBytes == 0)
             Open(cursor);
     }
@@ -136,6 +141,7 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
         _sharded?.Dispose();
         _sharded = null;
         _handover = null;
+        _counters = null;
         _awaitedIndex = null;
     }
 
@@ -153,8 +159,9 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
     {
         if (!ShardedRead.NeedsShards(shard, index, caller))
             return false;
-        _sharded ??= new ShardedQuery(context, search.Parts);
+        _sharded ??= new ShardedQuery(context, search.Parts, (int)context.View.State.Settings[SearchModule.DefaultDialect]);
         _sharded.Target = (shard!, index!);
+        _counters = index!.Index.Counters;
         return true;
     }
 }

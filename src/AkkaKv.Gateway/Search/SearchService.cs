@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Akka.Event;
 using AkkaKv.Core;
@@ -15,10 +16,16 @@ internal sealed class SearchService
 
     public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, ILoggingAdapter log)
     {
+        var started = settings.Time.GetTimestamp();
         var files = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => log.Warning("{0}", problem)) : null;
         Cursors = new CursorTable(new TableCharge(memory, settings.LargeReadLimits.MemoryBytes / 4));
         Graphs = new GraphCache(GraphThresholds.Default, files, settings.Heap);
         Parts = new PartMemory(memory, settings.LargeReadLimits.MemoryBytes);
+        Local = new LocalSearch(Graphs)
+        {
+            Clock = () => settings.Time.GetElapsedTime(started).TotalMilliseconds,
+            CountCursors = Cursors.CountOf,
+        };
         _view = view;
         _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);
     }
@@ -28,6 +35,11 @@ internal sealed class SearchService
     public GraphCache Graphs { get; }
 
     public PartMemory Parts { get; }
+
+    public LocalSearch Local { get; }
+
+    /// <summary>The values that clients have given to the parameters of <see cref="SearchConfig"/> that have no effect.</summary>
+    public ConcurrentDictionary<string, string> IgnoredParameters { get; } = new();
 
     /// <summary>Deletes idle cursors, and starts to build graphs if that is needed. Runs on the gateway actor's thread.</summary>
     public void Sweep(long now)

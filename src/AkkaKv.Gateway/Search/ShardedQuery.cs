@@ -15,7 +15,7 @@ namespace AkkaKv.Gateway.Search;
 /// The size of a result is unknown until it arrives, so a query first asks without a permit. If its parts do not fit, it drops them and
 /// starts over in the queue of <see cref="PartMemory.LargeQueries"/>.
 /// </remarks>
-internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : IDisposable
+internal sealed class ShardedQuery(CommandContext context, PartMemory memory, int dialect) : IDisposable
 {
     private const string BusyError = "TRYAGAIN the results of other queries take all of this server's max-command-memory";
 
@@ -46,7 +46,7 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
     /// </summary>
     public (ShardState Shard, ListedIndex Index) Target { get; set; }
 
-    public PartCollector Parts { get; private set; } = new();
+    public PartCollector Parts { get; private set; } = new() { DefaultDialect = dialect };
 
     /// <summary>The error for the client if <see cref="NextRound"/> returns null.</summary>
     public string Error => _areDropped ? _tooLargeError ?? BusyError : Parts.Error;
@@ -129,7 +129,7 @@ internal sealed class ShardedQuery(CommandContext context, PartMemory memory) : 
         }
         else
         {
-            Parts = new PartCollector();
+            Parts = new PartCollector { DefaultDialect = Parts.DefaultDialect };
             _areDropped = true;
             _tooLargeError = needed > limit ? memory.TooLargeError(needed) : null;
         }

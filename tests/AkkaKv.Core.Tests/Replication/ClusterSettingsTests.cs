@@ -53,9 +53,9 @@ public sealed class ClusterSettingsTests
     public void Snapshot_loads_with_each_setting_changed_and_with_its_default_set_again(int level)
     {
         var log = TestLog.AtLevel(level);
-        foreach (var setting in ClusterSetting.All)
+        foreach (var setting in ClusterSetting.All.Where(setting => setting.Level <= level))
         {
-            foreach (var value in new[] { 1, setting.Default })
+            foreach (var value in new[] { 2, setting.Default })
             {
                 Assert.Equal("OK", log.Do("CONFIG", "SET", setting.Name, setting.Format(value)));
                 var digest = StateDigest.Of(log.State);

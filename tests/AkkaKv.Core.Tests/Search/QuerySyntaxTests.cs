@@ -127,7 +127,7 @@ public sealed class QuerySyntaxTests
     public void Query_past_a_limit_is_refused(string part, int count, string problem)
     {
         var (query, definition) = (string.Concat(Enumerable.Repeat(part, count)), _store.Log.State.Indexes.Catalog.All[0].Index.Definition);
-        foreach (var options in new[] { new QueryOptions(), new QueryOptions { Dialect = 2 } })
+        foreach (var options in new[] { new QueryOptions(QueryContext.Default), new QueryOptions(QueryContext.Default) { Dialect = 2 } })
         {
             var error = QueryParser.Parse(TestLog.Bytes(query), definition, options, WorkBudget.Unlimited(), out _);
             Assert.EndsWith(problem, error, StringComparison.Ordinal);
@@ -144,7 +144,7 @@ public sealed class QuerySyntaxTests
         static double CostOf(int depth, string rest)
         {
             var (budget, query) = (WorkBudget.Unlimited(), TestLog.Bytes($"{new string('-', depth)}word{rest}"));
-            QueryParser.Parse(query, new IndexDefinition(), new QueryOptions { Dialect = 2 }, budget, out _);
+            QueryParser.Parse(query, new IndexDefinition(), new QueryOptions(QueryContext.Default) { Dialect = 2 }, budget, out _);
             return budget.Elements;
         }
     }

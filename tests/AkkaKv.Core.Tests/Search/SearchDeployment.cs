@@ -32,6 +32,13 @@ internal sealed class SearchDeployment : IDisposable
 
     public void Move(string slots, int shard) => Assert.Equal("OK", Shards.Do<ShardMove>(0, slots, shard));
 
+    /// <summary>Gives shard 1 the slots up to 8000, and waits until it serves them.</summary>
+    public void Split()
+    {
+        Move("0-8000", 1);
+        Shards.RunUntil(() => Shards.Shard(0).Directory.Slots.SlotsOf(1).Count == 8001 && Shards.Shard(1).Served.Count == 8001);
+    }
+
     /// <summary>Writes a key at a higher index than all earlier writes, so that equal documents are in the same order.</summary>
     public void Write(string line)
     {
@@ -61,9 +68,9 @@ internal sealed class SearchDeployment : IDisposable
     }
 
     /// <summary>Executes a read in one round. Returns its reply, or the error of that round.</summary>
-    public string Read(string line, bool isResp3 = false)
+    public string Read(string line, bool isResp3 = false, int dialect = 1)
     {
-        var parts = new PartCollector();
+        var parts = new PartCollector { DefaultDialect = dialect };
         var (request, shards) = BeginRound(parts, line);
         shards.ForEach(shard => parts.Add(shard, Ask(shard, request)));
         return parts.IsComplete ? Merge(parts, line, isResp3) : "-" + parts.Error;

@@ -89,7 +89,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
 
     private void Finish(IPinnedRead opened, KeyValueState state, LogIndex index)
     {
-        var environment = new ReadEnvironment(int.MaxValue) { Cache = workload.Graphs.Of(Server) };
+        var environment = new ReadEnvironment(int.MaxValue) { Cache = new LocalSearch(workload.Graphs.Of(Server)) };
         var hasDocuments = false;
         using (opened)
         {

@@ -51,7 +51,7 @@ internal sealed class SimulatedOperator(SimulatedCluster cluster, Prng random) :
         var command = new OperationWriter();
 
         // Each threshold is rarely overwritten, so a replica that loses one stays different.
-        var threshold = ClusterSetting.All[2 + random.Next(ClusterSetting.All.Length - 2)].Name;
+        var threshold = ClusterSetting.Own[2 + random.Next(ClusterSetting.Own.Length - 2)].Name;
 
         // With a limit just above the current size, the keys that follow must be evicted, so writes wait for that.
         var limit = random.Chance(0.3) ? "1" : random.Chance(0.5) ? $"{server.Replica.State.DataBytes + 1_000}" : "1gb";

@@ -85,7 +85,7 @@ internal static class OneOfEach
         "JSON.NUMPOWBY key $.a 2",
         "FT.CREATE index ON HASH PREFIX 1 k SCHEMA field TAG SORTABLE", "FT.ALTER index SCHEMA ADD value NUMERIC",
         "FT.ALIASADD alias index", "FT.ALIASUPDATE alias index", "INDEXSTATE index 5 9", "INDEXSETTLED 5 9",
-        "FT.ALIASDEL alias", "FT.DROPINDEX index DD",
+        "FT.ALIASDEL alias", "FT.DROPINDEX index DD", "FT.DROP index KEEPDOCS",
         "EVAL return(redis.call('set',KEYS[1],ARGV[1])) 1 key value", "EVAL_RO return(redis.call('get',KEYS[1])) 1 key",
         "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 key value", "EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0",
         "SCRIPTONANYKEYS \u00BE\u0005\u0002\treturn(1)\u00010",

@@ -12,7 +12,11 @@ internal readonly record struct CursorOptions(long Count, long IdleMilliseconds)
 
 /// <summary>The whole result of an aggregation that its client reads in parts.</summary>
 /// <param name="Prefixes">The prefixes of the index, which a reader needs permission for.</param>
-internal sealed record AggregateCursor(AggregateResult Result, CursorOptions Options, IReadOnlyList<byte[]> Prefixes);
+internal sealed record AggregateCursor(AggregateResult Result, CursorOptions Options, IReadOnlyList<byte[]> Prefixes)
+{
+    /// <summary>Identifies the index for FT.INFO, without keeping its contents alive.</summary>
+    public IndexCounters? Index { get; init; }
+}
 
 /// <summary>
 /// Takes a cursor from a read to its server, which keeps it and writes the reply. A read may be repeated, so it must have no other effect.

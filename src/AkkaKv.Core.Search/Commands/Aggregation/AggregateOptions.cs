@@ -6,12 +6,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>The arguments of FT.AGGREGATE after the query.</summary>
-internal sealed class AggregateOptions
+internal sealed class AggregateOptions(QueryContext context)
 {
     private const int ArgumentCost = 16;
     private const int ArgumentBytes = 128;
 
-    public QueryOptions Query { get; } = new();
+    public QueryOptions Query { get; } = new(context);
 
     /// <summary>Each adds a step. Their names are resolved after the query is parsed, which needs the last arguments.</summary>
     public List<Action<Pipeline>> Steps { get; } = [];

@@ -15,11 +15,11 @@ internal sealed class FtAggregate() : IndexQuery(
     /// <summary>A reply in the log has the rows in both protocols.</summary>
     protected override int Overhead => 2;
 
-    protected override string? Read(ref Execution x, IndexReader reader)
+    public override string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader)
     {
         var handover = x.IsInLog ? null : x.Read.Handover;
-        if (Parse(x.Arguments, reader.Definition, reader.Budget, handover is not null, out var options, out var query) is { } error)
-            return error;
+        var options = new AggregateOptions(reader.Context);
+        if (Parse(arguments, reader.Definition, options, reader.Budget, handover is not null, out var query) is { } error) return error;
 
         var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
         var (documents, pipeline, hits) = Find(reader, options, query, run);
@@ -29,9 +29,10 @@ internal sealed class FtAggregate() : IndexQuery(
     }
 
     /// <summary>No step may see a document before the nearest of all shards are known, so with KNN the shards run none.</summary>
-    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    public override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
     {
-        if (Parse(arguments, reader.Definition, reader.Budget, mayPage: true, out var options, out var query) is { } error) return error;
+        var options = new AggregateOptions(reader.Context);
+        if (Parse(arguments, reader.Definition, options, reader.Budget, mayPage: true, out var query) is { } error) return error;
         var run = new PipelineRun(reader.Budget, reader.Comparer, randomSeed: 0);
         var (documents, pipeline, hits) = Find(reader, options, query, run);
         if (run.IsStopped) return run.Error;
@@ -40,10 +41,12 @@ internal sealed class FtAggregate() : IndexQuery(
         return run.Error;
     }
 
-    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    public override string? Merge(ref Execution x, scoped RequestArguments arguments, MergeInput input)
     {
+        var (index, context, parts, budget) = input;
         var definition = index.Index.Definition;
-        if (Parse(x.Arguments, definition, budget, x.Read.Handover is not null, out var options, out var query) is { } error)
+        var options = new AggregateOptions(context);
+        if (Parse(arguments, definition, options, budget, x.Read.Handover is not null, out var query) is { } error)
             return error;
 
         var run = new PipelineRun(budget, index.Index.Comparer, x.RandomSeed);
@@ -55,11 +58,11 @@ internal sealed class FtAggregate() : IndexQuery(
     }
 
     private static string? Parse(
-        RequestArguments arguments, IndexDefinition definition, WorkBudget budget, bool mayPage, out AggregateOptions options,
-        out Query query)
+        RequestArguments arguments, IndexDefinition definition, AggregateOptions options, WorkBudget budget, bool mayPage, out Query query)
     {
-        (options, query) = (new AggregateOptions(), null!);
+        query = null!;
         if (options.Read(arguments, definition, budget) is { } badOption) return badOption;
+        if (options.Cursor is not null && options.Query.Context.Profiler is not null) return "FT.PROFILE does not support cursor";
         if (options.Cursor is not null && !mayPage) return "ERR WITHCURSOR is not allowed in a script or transaction; use LIMIT";
         return QueryParser.Parse(arguments[2], definition, options.Query, budget, out query);
     }
@@ -91,8 +94,10 @@ internal sealed class FtAggregate() : IndexQuery(
         ref Execution x, AggregateResult result, AggregateOptions options, IndexDefinition definition, PipelineRun run)
     {
         if (run.IsStopped) return run.Error;
-        if (options.Cursor is { } cursor) x.Read.Handover!.Cursor = new AggregateCursor(result, cursor, definition.Prefixes);
-        else result.Write(x.Reply, ..);
+        if (options.Cursor is { } cursor)
+            x.Read.Handover!.Cursor = new AggregateCursor(result, cursor, definition.Prefixes) { Index = options.Query.Context.Counters };
+        else
+            result.Write(x.Reply, ..);
         return null;
     }
 }

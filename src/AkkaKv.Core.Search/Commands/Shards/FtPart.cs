@@ -11,7 +11,8 @@ namespace AkkaKv.Core.Search.Commands;
 /// with those slots. Only the server of a client sends this, after it has checked the permissions, and it never enters a log.
 /// </summary>
 internal sealed class FtPart() : IndexRead(
-    652, "FT._PART index digest slots <QUICK|FULL> command [argument ...]", "Returns this shard's part of the result of a query.",
+    652, "FT._PART index digest slots <QUICK|FULL> [DIALECT dialect] command [argument ...]",
+    "Returns this shard's part of the result of a query.",
     CommandFlags.Composed | CommandFlags.Unlisted | CommandFlags.NoScript | CommandFlags.NoMulti)
 {
     /// <summary>The error if the name stands for no index here, or for another one than at the asking server.</summary>
@@ -28,10 +29,9 @@ internal sealed class FtPart() : IndexRead(
 
     private const int QuickMemoryBytesMax = 4 * 1024 * 1024;
     private const int LimitsAt = 4;
-    private const int CommandAt = 5;
 
     /// <param name="command">The client's command, which may name the index by an alias.</param>
-    public static OwnedRequest Request(ListedIndex index, SlotSet slots, RequestArguments command)
+    public static OwnedRequest Request(ListedIndex index, SlotSet slots, int dialect, RequestArguments command)
     {
         var arguments = new OwnedArguments();
         arguments.Add("FT._PART"u8);
@@ -39,6 +39,14 @@ internal sealed class FtPart() : IndexRead(
         arguments.Add(DigestOf(index));
         arguments.Add(Encoding.ASCII.GetBytes(slots.ToString()));
         arguments.Add("FULL"u8);
+
+        // A shard that still runs 0.3.0 does not know this option.
+        if (dialect != QueryContext.Default.DefaultDialect)
+        {
+            arguments.Add("DIALECT"u8);
+            arguments.Add([(byte)('0' + dialect)]);
+        }
+
         for (var i = 0; i < command.Count; i++) arguments.Add(command[i]);
         return new OwnedRequest(arguments.Arguments);
     }
@@ -54,7 +62,7 @@ internal sealed class FtPart() : IndexRead(
     /// <summary>It waits only until a server that has just loaded its data knows its indexes.</summary>
     public override bool MustWaitFor(IndexSnapshot index) => index is { IsBehind: true, Listed: null };
 
-    protected override string UnknownError(ReadOnlySpan<byte> name) => Differs;
+    protected override string UnknownError(ReadOnlySpan<byte> name, Features features) => Differs;
 
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
@@ -66,8 +74,10 @@ internal sealed class FtPart() : IndexRead(
 
     private static string? ReadPart(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
-        var arguments = x.Arguments.From(CommandAt);
-        if (OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
+        var options = new ArgumentReader(x.Arguments, first: LimitsAt + 1);
+        var dialect = options.TryTake("DIALECT"u8) ? options.TakeInteger(1, QueryOptions.DialectMax) : QueryContext.Default.DefaultDialect;
+        var arguments = x.Arguments.From(x.Count - options.Left);
+        if (arguments.Count == 0 || OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
             || SlotSet.Parse(Encoding.ASCII.GetString(x[3])) is not { } wanted)
         {
             return Errors.Syntax;
@@ -80,7 +90,7 @@ internal sealed class FtPart() : IndexRead(
 
         // The keys of arriving slots are in the staging area, which has no index.
         var hasOthers = !slots.Equals(shard.Owned.Union(shard.Leftover));
-        var part = new PartWriter(budget) { Slots = hasOthers ? slots : null };
+        var part = new PartWriter(budget) { Slots = hasOthers ? slots : null, DefaultDialect = (int)dialect };
         part.Add(Encoding.ASCII.GetBytes(slots.ToString()));
         if (!slots.IsEmpty && command.WritePart(x, arguments, index, part) is { } error) return error;
         if (part.IsTooLong)

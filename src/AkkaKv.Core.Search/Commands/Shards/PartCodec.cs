@@ -23,6 +23,9 @@ internal sealed class PartWriter(WorkBudget budget)
     /// <inheritdoc cref="Core.Search.IndexReader.Slots"/>
     public SlotSet? Slots { get; init; }
 
+    /// <summary>The default dialect of the asking server.</summary>
+    public int DefaultDialect { get; init; }
+
     /// <summary>True once the part would have exceeded <see cref="BytesMax"/>. It is then incomplete.</summary>
     public bool IsTooLong { get; private set; }
 
@@ -44,6 +47,13 @@ internal sealed class PartWriter(WorkBudget budget)
     public void Add(ReadOnlySpan<byte> text)
     {
         if (TryReserve((long)Varint.LengthOf((ulong)text.Length) + text.Length)) _part.WriteCounted(text);
+    }
+
+    /// <summary>Adds another part as one string.</summary>
+    public void Add(PartWriter inner)
+    {
+        IsTooLong |= inner.IsTooLong;
+        Add(inner.Written);
     }
 
     public void AddOptional(ReadOnlyMemory<byte>? text)
@@ -104,6 +114,10 @@ internal sealed class PartReader(int shard, ReadOnlyMemory<byte> part)
     public ReadOnlyMemory<byte> Rest { get; private set; } = part;
 
     public static string MalformedError(int shard) => $"ERR shard {shard} has sent a malformed part of the result";
+
+    /// <summary>Returns the error if one of the parts has turned out to be malformed; otherwise null.</summary>
+    public static string? FindMalformed(List<PartReader> parts) =>
+        parts.Find(static part => part.IsMalformed) is { } bad ? MalformedError(bad.Shard) : null;
 
     public long TakeInteger(long max = long.MaxValue / ShardDirectory.ShardsMax)
     {

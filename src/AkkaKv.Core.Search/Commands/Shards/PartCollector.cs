@@ -31,6 +31,9 @@ internal sealed class PartCollector
     /// <summary>The index as the asking server has it. Every part is from the same definition.</summary>
     public ListedIndex? Index { get; private set; }
 
+    /// <summary>The setting of the asking server. All shards use it, so that they read the query alike.</summary>
+    public int DefaultDialect { get; init; } = QueryContext.Default.DefaultDialect;
+
     public bool IsComplete => _missing.IsEmpty;
 
     /// <summary>The size of the parts.</summary>
@@ -71,7 +74,7 @@ internal sealed class PartCollector
         var targets = _directory is null ? [] : ShardsOfMissing(directory.Plan.Goal);
         _directory = directory;
         _errors.Clear();
-        return (FtPart.Request(index, _missing, command), [.. Owners.Union(targets)]);
+        return (FtPart.Request(index, _missing, DefaultDialect, command), [.. Owners.Union(targets)]);
     }
 
     /// <summary>Takes a shard's reply to the request of the current round.</summary>

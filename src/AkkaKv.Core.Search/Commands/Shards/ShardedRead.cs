@@ -28,8 +28,9 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
         if (x.Read.Parts is { Index: { } index } parts)
         {
             var readers = parts.Open(budget);
-            var error = Authorize(x, index.Index.Definition, budget) ?? (budget.IsExhausted ? null : Merge(ref x, index, readers, budget));
-            return readers.Find(static part => part.IsMalformed) is { } bad ? PartReader.MalformedError(bad.Shard) : error;
+            var input = new MergeInput(index, QueryContext.Of(x, index, parts.DefaultDialect), readers, budget);
+            var error = Authorize(x, index.Index.Definition, budget) ?? (budget.IsExhausted ? null : Merge(ref x, x.Arguments, input));
+            return PartReader.FindMalformed(readers) ?? error;
         }
 
         // A command by itself gets here with a part of the slots only if the index is unknown, or closed to its user.
@@ -41,7 +42,7 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
     }
 
     /// <summary>Writes the reply from the parts of all shards. Returns the error, or null.</summary>
-    protected abstract string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget);
+    public abstract string? Merge(ref Execution x, scoped RequestArguments arguments, MergeInput input);
 
     private static string? FindRefusal(ShardState? shard) => shard switch
     {
@@ -50,3 +51,7 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
         _ => null,
     };
 }
+
+/// <summary>What the client's server has when all shards have answered.</summary>
+/// <param name="Parts">In the order of their shards.</param>
+internal sealed record MergeInput(ListedIndex Index, QueryContext Context, List<PartReader> Parts, WorkBudget Budget);

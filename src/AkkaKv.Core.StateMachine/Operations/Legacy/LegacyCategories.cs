@@ -17,10 +17,11 @@ internal static class LegacyCategories
         ? [rule]
         : CommandsOf(rule).Select(name => CommandRule.Parse(rule.Text[0] + name)!));
 
-    /// <summary>FT.CURSOR is a command of the gateway, and the only one of those in these categories.</summary>
+    /// <summary>FT.CURSOR and FT.CONFIG are commands of the gateway, and the only ones in these categories.</summary>
     private static IEnumerable<string> CommandsOf(CommandRule rule) => OperationTable.All
         .Where(command => rule.Matches(command, arguments: default)).Select(static command => command.Name)
-        .Concat((rule.Categories & (Categories.Search | Categories.Read)) != 0 ? ["ft.cursor"] : []);
+        .Concat((rule.Categories & (Categories.Search | Categories.Read)) != 0 ? ["ft.cursor"] : [])
+        .Concat((rule.Categories & Categories.Search) != 0 ? ["ft.config"] : []);
 
     private static bool IsAdded(string rule) =>
         rule is ['+' or '-', '@', ..] && CommandRule.Parse(rule) is { AppliesToAll: false } parsed && (parsed.Categories & Added) != 0;

@@ -14,23 +14,26 @@ internal sealed class SetClusterSettings() : Operation(
 
     public override int Level => FeatureLevel.V3;
 
-    protected override string? Check(RequestArguments arguments) =>
-        Change(ClusterSettings.Default, arguments) is null ? "ERR CONFIG SET names an unknown cluster setting or an invalid value" : null;
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        Change(ClusterSettings.Default, arguments, features) is null
+            ? "ERR CONFIG SET names an unknown cluster setting or an invalid value"
+            : null;
 
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeElements(x.Count);
-        x.Log.Settings = Change(x.Settings, x.Arguments)!;
+        x.Log.Settings = Change(x.Settings, x.Arguments, x.Features)!;
         x.Reply.Ok();
     }
 
-    private static ClusterSettings? Change(ClusterSettings? settings, RequestArguments arguments)
+    private static ClusterSettings? Change(ClusterSettings? settings, RequestArguments arguments, Features features)
     {
-        if (arguments.Count % 2 != 0 || arguments.Count > 2 + (2 * ClusterSetting.All.Length)) return null;
+        var known = ClusterSetting.All.Count(setting => setting.Level <= features.Level);
+        if (arguments.Count % 2 != 0 || arguments.Count > 2 + (2 * known)) return null;
         for (var i = 2; i < arguments.Count; i += 2)
         {
             if (arguments[i].Length > TextBytesMax || arguments[i + 1].Length > TextBytesMax) return null;
-            settings = settings?.With(Encoding.ASCII.GetString(arguments[i]), Encoding.ASCII.GetString(arguments[i + 1]));
+            settings = settings?.With(Encoding.ASCII.GetString(arguments[i]), Encoding.ASCII.GetString(arguments[i + 1]), features);
         }
 
         return settings;

@@ -75,7 +75,7 @@ internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>
     protected override byte[] Encode(ClusterSettings value, Features features) => Encoding.ASCII.GetBytes(value.ToString());
 
     protected override ClusterSettings? Decode(ReadOnlySpan<byte> bytes, Features features) =>
-        features.HasClusterSettings ? ClusterSettings.Parse(Encoding.ASCII.GetString(bytes)) : null;
+        features.HasClusterSettings ? ClusterSettings.Parse(Encoding.ASCII.GetString(bytes), features) : null;
 }
 
 /// <summary>

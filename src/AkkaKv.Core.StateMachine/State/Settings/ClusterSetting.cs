@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using AkkaKv.Core.Modules;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.State;
@@ -59,8 +60,8 @@ internal sealed class ClusterSetting
 
     public static ClusterSetting SortedSetValueBytes { get; } = new("zset-max-listpack-value", 64, ValueFormat.Bytes) { HasAlias = true };
 
-    /// <summary>All settings. The last four tune layouts that OBJECT ENCODING does not distinguish, and have no effect.</summary>
-    public static ImmutableArray<ClusterSetting> All { get; } =
+    /// <summary>The state machine's settings. The last four tune layouts of Redis, and have no effect.</summary>
+    public static ImmutableArray<ClusterSetting> Own { get; } =
     [
         MaxMemory, MaxMemoryPolicy, HashEntries, HashValueBytes, ListSize, IntSetEntries, SetEntries, SetValueBytes, SortedSetEntries,
         SortedSetValueBytes,
@@ -70,7 +71,12 @@ internal sealed class ClusterSetting
         new("stream-node-max-entries", 100, ValueFormat.Integer),
     ];
 
+    public static IEnumerable<ClusterSetting> All => Own.Concat(ModuleTable.All.SelectMany(static module => module.Settings));
+
     public string Name { get; }
+
+    /// <summary>Below this feature level, the setting has its default.</summary>
+    public int Level { get; private init; } = FeatureLevel.V3;
 
     /// <summary>The name that the setting had before Redis 7; null if there is none.</summary>
     public string? Alias => HasAlias ? Name.Replace("listpack", "ziplist", StringComparison.Ordinal) : null;
@@ -86,6 +92,9 @@ internal sealed class ClusterSetting
     public long Default { get; }
 
     private bool HasAlias { get; init; }
+
+    public static ClusterSetting OfModule(string name, long initial, long min, long max, int level) =>
+        new(name, initial, ValueFormat.Integer, min, max) { Level = level };
 
     /// <summary>Returns the setting with this lowercase name or alias; null if there is none.</summary>
     public static ClusterSetting? Find(string name) => All.FirstOrDefault(setting => setting.Name == name || setting.Alias == name);

@@ -6,22 +6,30 @@ namespace AkkaKv.Core.State;
 /// <summary>The values of all <see cref="ClusterSetting"/>s. An immutable part of the replicated state.</summary>
 internal sealed class ClusterSettings
 {
-    /// <summary>The values, in the order of <see cref="ClusterSetting.All"/>.</summary>
-    private readonly ImmutableArray<long> _values;
+    /// <summary>The values that differ from their defaults.</summary>
+    private readonly ImmutableArray<(ClusterSetting Setting, long Value)> _changed;
 
     // Every write request reads these two.
     private readonly long _maxMemory;
     private readonly long _policy;
 
-    private ClusterSettings(ImmutableArray<long> values)
+    private ClusterSettings(ImmutableArray<(ClusterSetting, long)> changed)
     {
-        _values = values;
+        _changed = changed;
         (_maxMemory, _policy) = (this[ClusterSetting.MaxMemory], this[ClusterSetting.MaxMemoryPolicy]);
     }
 
-    public static ClusterSettings Default { get; } = new([.. ClusterSetting.All.Select(static setting => setting.Default)]);
+    public static ClusterSettings Default { get; } = new([]);
 
-    public long this[ClusterSetting setting] => _values[ClusterSetting.All.IndexOf(setting)];
+    public long this[ClusterSetting setting]
+    {
+        get
+        {
+            foreach (var (changed, value) in _changed)
+                if (changed == setting) return value;
+            return setting.Default;
+        }
+    }
 
     /// <summary>
     /// Returns the limit in effect (rule R23). A configured limit protects a server's process, so the cluster's setting can only lower it.
@@ -33,18 +41,23 @@ internal sealed class ClusterSettings
     public bool HasPolicy => _policy != ClusterSetting.ConfiguredPolicy;
 
     /// <summary>True if every setting has its default, as it has again after a change has been undone.</summary>
-    public bool IsDefault => _values.SequenceEqual(Default._values);
+    public bool IsDefault => _changed.IsEmpty;
 
     /// <summary>Returns the settings with one value changed; null if the name or the value is invalid.</summary>
-    public ClusterSettings? With(string name, string text) => ClusterSetting.Find(name) is { } setting && setting.Parse(text) is { } value
-        ? new(_values.SetItem(ClusterSetting.All.IndexOf(setting), value))
-        : null;
+    public ClusterSettings? With(string name, string text, Features features)
+    {
+        if (ClusterSetting.Find(name) is not { } setting || setting.Level > features.Level || setting.Parse(text) is not { } value)
+            return null;
+        var others = _changed.RemoveAll(one => one.Setting == setting);
+        return new(value == setting.Default ? others : others.Add((setting, value)));
+    }
 
     /// <summary>Parses the result of <see cref="ToString"/>. Returns null if it is malformed.</summary>
-    public static ClusterSettings? Parse(string text)
+    public static ClusterSettings? Parse(string text, Features features)
     {
         var settings = Default;
-        foreach (var line in text.Split('\n')) settings = line.Split(' ') is [var name, var value] ? settings?.With(name, value) : null;
+        foreach (var line in text.Split('\n'))
+            settings = line.Split(' ') is [var name, var value] ? settings?.With(name, value, features) : null;
         return settings;
     }
 

@@ -1,0 +1,26 @@
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>What a query depends on beside its arguments and its index.</summary>
+internal sealed record QueryContext(Features Features, int DefaultDialect)
+{
+    public static QueryContext Default { get; } = new(Features.Current, (int)SearchModule.DefaultDialect.Default);
+
+    /// <summary>Null in the log, where a reply cannot depend on one server.</summary>
+    public LocalSearch? Local { get; init; }
+
+    /// <summary>Null in the log.</summary>
+    public IndexCounters? Counters { get; init; }
+
+    /// <summary>Null unless FT.PROFILE runs the query.</summary>
+    public QueryProfiler? Profiler { get; init; }
+
+    /// <param name="dialect">The default of the client's server, for a query of several shards; null for that of this store.</param>
+    public static QueryContext Of(in Execution x, ListedIndex index, int? dialect = null) =>
+        new(x.Features, dialect ?? (int)x.Settings[SearchModule.DefaultDialect])
+        {
+            Local = x.Read.Local,
+            Counters = x.IsInLog ? null : index.Index.Counters,
+        };
+}
