@@ -22,7 +22,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
     internal sealed override bool MayUseDerivedState => true;
 
     /// <summary>False for a command that is kept out of the log, so that its replies and costs can change in any release.</summary>
-    protected virtual bool RunsInLog => true;
+    public virtual bool RunsInLog => true;
 
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)

@@ -26,7 +26,7 @@ internal abstract class ExplainCommand(int code, string name, string summary)
 {
     public sealed override int Level => FeatureLevel.V7;
 
-    protected sealed override bool RunsInLog => false;
+    public sealed override bool RunsInLog => false;
 
     public sealed override bool MustWaitFor(IndexSnapshot index) => index is { IsBehind: true, Listed: null };
 

@@ -14,7 +14,7 @@ internal sealed class FtProfile() : IndexQuery(
 
     public override int Level => FeatureLevel.V7;
 
-    protected override bool RunsInLog => false;
+    public override bool RunsInLog => false;
 
     public override string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader)
     {

@@ -21,6 +21,6 @@ internal sealed record QueryContext(Features Features, int DefaultDialect)
         new(x.Features, dialect ?? (int)x.Settings[SearchModule.DefaultDialect])
         {
             Local = x.Read.Local,
-            Counters = x.IsInLog ? null : index.Index.Counters,
+            Counters = x.Read.Local is null ? null : index.Index.Counters,
         };
 }

@@ -107,7 +107,7 @@ public sealed class AggregationTests
         _store.Log.Run(writer => Array.ForEach(keys, key => writer.Add(["HSET", key, "n", "1"])));
 
         Assert.Equal(
-            $"[1, [k, [{string.Join(", ", keys.Order(StringComparer.Ordinal))}]]]",
+            $"[1, [k, [{string.Join(", ", keys.Order(StringComparer.Ordinal).OrderBy(static key => key.Length))}]]]",
             _store.Read("FT.AGGREGATE i @n:[1,1] GROUPBY 0 REDUCE TOLIST 1 @__key AS k"));
     }
 

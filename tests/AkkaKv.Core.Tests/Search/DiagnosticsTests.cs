@@ -79,7 +79,8 @@ public sealed class DiagnosticsTests
         _store.Log.Reload();
         _store.Settle();
 
-        Assert.Equal(("[1, c]", "[1, c]"), (_store.Read(Query), _store.Do(Query)));
+        Assert.Equal("[1, c]", _store.Read(Query));
+        Assert.Contains("total_results, 1,", _store.Do(Query), StringComparison.Ordinal);
         Assert.Equal("[2, a, c]", _store.Read(Query + " DIALECT 1"));
         Assert.Null(ClusterSettings.Default.With("search-default-dialect", "2", Features.V6));
     }

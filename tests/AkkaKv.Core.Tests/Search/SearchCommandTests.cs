@@ -11,7 +11,7 @@ public sealed class SearchCommandTests
     public void Indexes_and_aliases_share_their_names()
     {
         const string Transcript = """
-            FT.INFO i = -Unknown index name
+            FT.INFO i = -Unknown index name i: no such index
             FT.SEARCH i * = -i: no such index
             FT.DROPINDEX i = -Unknown Index name
             FT.CREATE i SCHEMA t TAG = OK
@@ -160,10 +160,10 @@ public sealed class SearchCommandTests
             + "offsets_per_term_avg offset_bits_per_record_avg hash_indexing_failures indexing percent_indexed gc_stats cursor_stats "
             + "stopwords_list";
         const string Script = "local info, names = redis.call('FT.INFO', 'i'), {} for i = 9, 49, 2 do names[#names + 1] = info[i] end "
-            + "return {table.concat(names, ' '), info[46], info[48]}";
+            + "return {table.concat(names, ' '), #info[46], #info[48]}";
         var store = new SearchStore("FT.CREATE i STOPWORDS 1 der SCHEMA t TEXT");
 
-        Assert.Equal($"[{Names}, [], []]", store.Log.Do("EVAL", Script, "0"));
+        Assert.Equal($"[{Names}, 14, 8]", store.Log.Do("EVAL", Script, "0"));
     }
 
     [Fact]

@@ -148,8 +148,9 @@ public sealed class SearchModelTests
             let fields = FieldsOf((CollectionItem)item, store.Log.State.ExpiryTime)
             where fields.GetValueOrDefault("n") != "invalid" && holds(fields)
             select (Key: TestLog.Text(item.Key), item.Version, Fields: fields)).ToList();
-        var page = matches.OrderByDescending(match => isSorted ? NumberOf(match.Fields) ?? -1 : 0)
-            .ThenBy(static match => match.Version.Value).ThenBy(static match => match.Key, StringComparer.Ordinal).Skip(offset).Take(15)
+        var ascending = matches.OrderBy(match => isSorted ? NumberOf(match.Fields) ?? -1 : 0).ThenBy(static match => match.Version.Value)
+            .ThenBy(static match => match.Key.Length).ThenBy(static match => match.Key, StringComparer.Ordinal);
+        var page = (isSorted ? ascending.Reverse() : ascending).Skip(offset).Take(15)
             .Select(static match => $", {match.Key}, [{string.Join(", ", match.Fields.Select(static f => $"{f.Key}, {f.Value}"))}]");
         return (
             SearchStore.Split($"FT.SEARCH i `{text}` LIMIT {offset} 15 DIALECT 2 {(isSorted ? "SORTBY n DESC" : "SCORER DOCSCORE")}"),

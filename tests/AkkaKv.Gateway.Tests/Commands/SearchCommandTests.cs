@@ -35,6 +35,7 @@ public sealed class SearchCommandTests : IDisposable
     [InlineData("FT.ALIASUPDATE mine own", true)]
     [InlineData("FT.ALIASUPDATE alias own", false)]
     [InlineData("FT.ALIASDEL alias", false)]
+    [InlineData("FT.DROP own", false)]
     [InlineData("FT.DROPINDEX all", false)]
     [InlineData("FT.DROPINDEX own DD", false)]
     public void User_needs_permission_for_all_keys_of_the_index(string command, bool isAllowed)
@@ -171,6 +172,43 @@ public sealed class SearchCommandTests : IDisposable
         Assert.StartsWith("-LOADING the index 'late'", Do(_client, "FT.SEARCH late *"), StringComparison.Ordinal);
         Assert.InRange(_client.Now - start, 30_000, 90_000);
     }
+
+    [Theory]
+    [InlineData("FT.EXPLAIN % *")]
+    [InlineData("FT.PROFILE % SEARCH QUERY *")]
+    public void Diagnostics_need_permission_for_the_index(string command)
+    {
+        Do(_client, "ACL SETUSER ada on nopass +@search %R~own:*", "AUTH ada any");
+
+        Assert.Contains("WILDCARD", Do(_client, command.Replace("%", "own")));
+        Assert.StartsWith("-NOPERM", Do(_client, command.Replace("%", "all")));
+    }
+
+    [Fact]
+    public void Info_counts_each_query_once_and_the_cursors_of_its_index()
+    {
+        Fill();
+        Do(_client, "FT.SEARCH alias * LIMIT 0 5000 DIALECT 3", "FT.AGGREGATE all * WITHCURSOR", "FT.AGGREGATE own * WITHCURSOR");
+
+        Assert.Matches(
+            "global_total, 2, .*index_total, 1].*number_of_uses, 3, .*dialect_1, 1, dialect_2, 0, dialect_3, 1,",
+            Do(_client, "FT.INFO all"));
+    }
+
+    [Theory]
+    [InlineData("FT.CONFIG SET default_dialect 3", "CONFIG GET search-default-d*", "[search-default-dialect, 3]")]
+    [InlineData("CONFIG SET search-timeout 0", "FT.CONFIG GET timeout", "[[TIMEOUT, 0]]")]
+    [InlineData("FT.CONFIG SET MAXEXPANSIONS 9", "FT.CONFIG GET MAXPREFIXEXPANSIONS", "[[MAXPREFIXEXPANSIONS, 9]]")]
+    public void Parameter_has_one_value_under_all_its_names(string set, string get, string expected) =>
+        Assert.Equal(("OK", expected), (Do(_client, set), Do(_client, get)));
+
+    [Theory]
+    [InlineData("DEFAULT_DIALECT 5", "between 1 and 4")]
+    [InlineData("TIMEOUT soon", "an integer of at least 0")]
+    [InlineData("DEFAULT_SCORER TFIDF", "it must be BM25STD")]
+    [InlineData("maxmemory 1", "Invalid option")]
+    public void Invalid_parameter_is_refused(string arguments, string reason) =>
+        Assert.Matches($"^-.*{reason}", Do(_client, $"FT.CONFIG SET {arguments}"));
 
     /// <summary>Returns the last reply.</summary>
     private static string Do(ProcessorClient client, params IEnumerable<string> lines) =>

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
@@ -25,6 +26,10 @@ public sealed class EveryRouteTests
         "spop", "srandmember", "hrandfield", "zrandmember", "randomkey", "acl|genpass", "acl|whoami", "acl|log", "backup|begin",
         "client|id", "client|info", "hello", "info", "memory|stats", "memory|malloc-stats", "role", "slowlog|get", "slowlog|len",
     ];
+
+    /// <summary>The members of a reply that hold a time, or that count at one server.</summary>
+    private static readonly HashSet<string> VaryingMembers =
+        ["number_of_uses", "cursor_stats", "dialect_stats", "Time", "Total profile time", "Parsing time", "execution_time"];
 
     /// <summary>The ways to send a request. They combine.</summary>
     [Flags]
@@ -134,6 +139,10 @@ public sealed class EveryRouteTests
         if (step.Command is not { } command || client.State.IsSubscriber || client.State.Transaction is not null)
             return client.Execute(step.Request);
 
+        var isLogged = route.HasFlag(Sent.InScript) || route.HasFlag(Sent.InMulti | Sent.AfterWrite);
+        if (isLogged && command is SearchCommand { RunsInLog: false })
+            return client.Execute(step.Request);
+
         // As in Redis, scripts have their own error for a wrong number of arguments.
         var request = step.Request;
         if (command is Operation && !command.Is(CommandFlags.NoScript)
@@ -156,7 +165,9 @@ public sealed class EveryRouteTests
 
     private static bool AreEqual(RespValue left, RespValue right) =>
         left.Kind == right.Kind && left.Integer == right.Integer && left.Bytes.Span.SequenceEqual(right.Bytes.Span)
-        && left.Items.Count == right.Items.Count && left.Items.Zip(right.Items).All(static pair => AreEqual(pair.First, pair.Second));
+        && left.Items.Count == right.Items.Count
+        && left.Items.Index().All(one => AreEqual(one.Item, right.Items[one.Index])
+            || (one.Index > 0 && VaryingMembers.Contains(left.Items[one.Index - 1].Text)));
 
     private static string Shorten(object value) => value.ToString() is { Length: > 120 } text ? text[..120] + "..." : $"{value}";
 

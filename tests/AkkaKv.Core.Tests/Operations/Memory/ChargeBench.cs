@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Core.Tests.Search;
@@ -73,6 +74,7 @@ internal sealed class ChargeBench : IResultSink, IChangeListener
     public static bool MayTake(List<string[]> commands, Route route)
     {
         var operations = commands.Select(TestCommands.FindFor).Distinct().ToList();
+        if (route != Route.Read && operations[0] is SearchCommand { RunsInLog: false }) return false;
         var isAllowed = route switch
         {
             Route.Read => commands is [var only] && operations[0].IsReadOnly(RandomCommands.ArgumentsOf(only)),
