@@ -80,7 +80,9 @@ internal sealed class TagNode(IndexField? field, TermPattern pattern) : Postings
 
     protected override void AddLists(IndexReader reader)
     {
-        if (field is not null) Add(reader, field, pattern);
+        if (field is null) return;
+        Add(reader, field, pattern);
+        if (pattern.Literal is { } literal) Add(reader, field, pattern with { Text = literal });
     }
 }
 

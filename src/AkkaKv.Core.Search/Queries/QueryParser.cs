@@ -152,6 +152,7 @@ internal ref struct QueryParser
         var (start, scope) = (_reader.At, _scope);
         var stems = !_options.IsVerbatim && (_options.Language ?? _definition.Language) == IndexDefinition.English;
         var patterns = WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords, stems);
+        if (patterns is null) return new OrNode([]);
         if (patterns is [{ Kind: PatternKind.Exact, Text: [] }] && !scope.Exists(static field => field.Is(FieldOptions.IndexEmpty)))
             _reader.FailAt(start, "Syntax error", FieldSyntax.NeedsIndexEmpty);
         var words = patterns.ConvertAll<QueryNode>(pattern => new WordNode(scope, pattern));

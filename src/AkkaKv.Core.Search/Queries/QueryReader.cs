@@ -21,6 +21,9 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
 
     private static readonly SearchValues<byte> ValueEnds = SearchValues.Create(" \t\r\n,;()[]{}|"u8);
 
+    /// <summary>The characters that begin a clause, a parameter or an arrow, and that no number has.</summary>
+    private static readonly SearchValues<byte> NumberEnds = SearchValues.Create("=@~\"'*%$"u8);
+
     private readonly ReadOnlySpan<byte> _text = text;
     private readonly int _lastQuote = text.LastIndexOf((byte)'\'');
     private int _terms;
@@ -28,6 +31,8 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     public string? Error { get; private set; }
 
     public readonly WorkBudget Budget => budget;
+
+    public readonly Features Features => options.Context.Features;
 
     /// <summary>The offset of the next character.</summary>
     public int At { get; private set; }
@@ -101,10 +106,16 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
         var start = At;
         if (!TryTakeAdjacent("$"u8)) Fail("expected a parameter, such as $name");
         var name = TakeWord("the name of a parameter");
-        if (options.Parameters.TryGetValue(System.Text.Encoding.Latin1.GetString(name), out var value))
-            return budget.Visit(value.Length) && budget.Allocate(2L * value.Length) ? value : [];
+        if (FindParameter(name) is { } value) return value;
         FailAt(start, $"No such parameter `{Errors.Quote(name)}`", "pass it with PARAMS");
         return [];
+    }
+
+    /// <summary>Returns the value of a parameter, and charges for its use; null if there is no such parameter.</summary>
+    public readonly byte[]? FindParameter(scoped ReadOnlySpan<byte> name)
+    {
+        if (!options.Parameters.TryGetValue(System.Text.Encoding.Latin1.GetString(name), out var value)) return null;
+        return budget.Visit(value.Length) && budget.Allocate(2L * value.Length) ? value : [];
     }
 
     /// <summary>Takes a parameter, or the characters up to the next space or bracket.</summary>
@@ -116,7 +127,8 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     {
         var (sign, start) = (PeekValue(), At);
         var isSigned = Rest is [(byte)'-' or (byte)'+', (byte)'$', ..] && !Take(1).IsEmpty;
-        if (!FloatText.TryParse(TakeValue(), out var number)) FailAt(start, "Syntax error", "expected a number");
+        var value = Features.HasCorrectedQueries && PeekValue() != '$' ? Take(NumberLength()) : TakeValue();
+        if (!FloatText.TryParse(value, out var number)) FailAt(start, "Syntax error", "expected a number");
         return isSigned && sign == '-' ? -number : number;
     }
 
@@ -150,5 +162,18 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
         var near = _text[offset..][..Math.Min(_text.Length - offset, NearBytesMax)];
         Error ??= $"{kind} at offset {offset} near {(near.IsEmpty ? "the end" : Errors.Quote(near))}: {problem}";
         At = _text.Length;
+    }
+
+    /// <summary>A minus before a digit does not end a number. It belongs to an exponent, or to a date, which deserves an error.</summary>
+    private readonly int NumberLength()
+    {
+        var rest = Rest;
+        for (var at = 0; at < rest.Length; at++)
+        {
+            var isNegation = at > 0 && rest[at..] is [(byte)'-', < (byte)'0' or > (byte)'9', ..];
+            if (isNegation || ValueEnds.Contains(rest[at]) || NumberEnds.Contains(rest[at])) return at;
+        }
+
+        return rest.Length;
     }
 }

@@ -24,13 +24,14 @@ internal static class WordSyntax
     /// <summary>Takes a word, a pattern, a parameter or a phrase, and returns its terms without the stop words.</summary>
     /// <param name="stopWords">Null to ignore none.</param>
     /// <param name="stems">True if a word outside quotes also stands for its other forms.</param>
-    public static List<TermPattern> Read(ref QueryReader reader, StopWords? stopWords, bool stems)
+    /// <returns>Null for a phrase without words, which matches nothing.</returns>
+    public static List<TermPattern>? Read(ref QueryReader reader, StopWords? stopWords, bool stems)
     {
         if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return [wildcard];
         if (reader.Rest.StartsWith((byte)'%')) return [ReadFuzzy(ref reader)];
         var isSuffix = reader.TryTakeAdjacent("*"u8);
         var (isQuoted, isParameter) = (reader.IsAtQuote, reader.Rest.StartsWith((byte)'$'));
-        var terms = isQuoted ? ReadQuoted(ref reader) : [Terms.Of(isParameter ? reader.TakeParameter() : ReadWord(ref reader))];
+        var terms = isQuoted ? ReadQuoted(ref reader) : [Terms.Of(isParameter ? ReadParameter(ref reader) : ReadWord(ref reader))];
         var (isPrefix, patterns) = (reader.TryTakeAdjacent("*"u8), new List<TermPattern>());
         for (var i = 0; i < terms.Count; i++)
         {
@@ -39,7 +40,7 @@ internal static class WordSyntax
             else if (isParameter || stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { IsStemmed = stems && !isQuoted });
         }
 
-        return patterns;
+        return terms is [] ? null : patterns;
     }
 
     /// <summary>
@@ -51,25 +52,36 @@ internal static class WordSyntax
         reader.SkipSpace();
         if (TryReadWildcard(ref reader, keepsCase) is { } wildcard) return wildcard;
         var isSuffix = reader.TryTakeAdjacent("*"u8);
+        var isParameter = reader.Rest.StartsWith((byte)'$');
         var text = reader.IsAtQuote ? Words.Unescape(reader.TakeQuoted())
-            : reader.Rest.StartsWith((byte)'$') ? reader.TakeParameter()
+            : isParameter ? reader.TakeParameter()
             : ReadBareTag(ref reader);
-        return PatternOf(Terms.Of(text, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
+        var plain = isParameter && reader.Features.HasCorrectedQueries ? Words.UnescapePunctuation(text) : text;
+        var pattern = PatternOf(Terms.Of(plain, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
+        return plain.Length < text.Length && reader.Budget.Allocate(Terms.BytesMax(text.Length))
+            ? pattern with { Literal = Terms.Of(text, keepsCase) }
+            : pattern;
     }
 
     private static TermPattern PatternOf(byte[] term, bool isSuffix, bool isPrefix) =>
         new(isSuffix ? (isPrefix ? PatternKind.Infix : PatternKind.Suffix) : isPrefix ? PatternKind.Prefix : PatternKind.Exact, term);
 
-    /// <summary>Takes <c>w'glob'</c>, which may be inside double quotes.</summary>
+    /// <summary>Takes <c>w'glob'</c> or <c>w'$parameter'</c>, which may be inside double quotes.</summary>
     private static TermPattern? TryReadWildcard(ref QueryReader reader, bool keepsCase)
     {
         var isQuoted = reader.Rest.StartsWith("\"w'"u8);
         if (!isQuoted && !reader.Rest.StartsWith("w'"u8)) return null;
         reader.Take(isQuoted ? 2 : 1);
-        var pattern = TermPattern.OfWildcard(Terms.Of(reader.TakeQuoted(), keepsCase));
+        var glob = reader.TakeQuoted();
+        if (reader.Features.HasCorrectedQueries && glob is [(byte)'$', .. var name] && reader.FindParameter(name) is { } value)
+            glob = value;
+        var pattern = TermPattern.OfWildcard(Terms.Of(glob, keepsCase));
         if (isQuoted) reader.Expect("\""u8);
         return pattern;
     }
+
+    private static ReadOnlySpan<byte> ReadParameter(scoped ref QueryReader reader) =>
+        reader.Features.HasCorrectedQueries ? Words.UnescapePunctuation(reader.TakeParameter()) : reader.TakeParameter();
 
     private static ReadOnlySpan<byte> ReadWord(scoped ref QueryReader reader)
     {
@@ -83,23 +95,25 @@ internal static class WordSyntax
     {
         var distance = 0;
         while (distance < DistanceMax && reader.TryTakeAdjacent("%"u8)) distance++;
-        var term = Terms.Of(reader.Peek() == '$' ? reader.TakeParameter() : ReadWord(ref reader));
+        var term = Terms.Of(reader.Peek() == '$' ? ReadParameter(ref reader) : ReadWord(ref reader));
         for (var i = 0; i < distance; i++) reader.Expect("%"u8);
         return new TermPattern(PatternKind.Fuzzy, term) { Distance = distance };
     }
 
-    /// <summary>Returns the words between quotes, or the empty term if there are none.</summary>
+    /// <summary>Returns the words between quotes, or the empty term if nothing is between them.</summary>
     private static List<byte[]> ReadQuoted(ref QueryReader reader)
     {
         var terms = new List<byte[]>();
-        foreach (var word in new Words(reader.TakeQuoted()))
+        var text = reader.TakeQuoted();
+        foreach (var word in new Words(text))
         {
             if (terms.Count > 0) reader.CountTerm();
             if (reader.Error is not null || !reader.Budget.Allocate(PhraseWordBytes + word.Length)) break;
             terms.Add(word.ToArray());
         }
 
-        return terms is [] ? [[]] : terms;
+        var isEmpty = reader.Features.HasCorrectedQueries ? text.IsEmpty : terms is [];
+        return isEmpty ? [[]] : terms;
     }
 
     /// <summary>The tag ends before the spaces, and the one asterisk, that precede a bar or a brace.</summary>

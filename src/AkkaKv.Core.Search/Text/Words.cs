@@ -39,6 +39,20 @@ internal ref struct Words(ReadOnlySpan<byte> text)
         return plain.AsSpan(0, length);
     }
 
+    /// <summary>Removes only the backslashes before ASCII punctuation and white space, as Redis does in a parameter.</summary>
+    public static ReadOnlySpan<byte> UnescapePunctuation(ReadOnlySpan<byte> text)
+    {
+        if (!text.Contains((byte)'\\')) return text;
+        var (plain, length) = (new byte[text.Length], 0);
+        for (var i = 0; i < text.Length; i++)
+        {
+            if (text[i..] is [(byte)'\\', var next, ..] && (next == '_' || !IsLetter(next))) i++;
+            plain[length++] = text[i];
+        }
+
+        return plain.AsSpan(0, length);
+    }
+
     public readonly Words GetEnumerator() => this;
 
     public bool MoveNext()
