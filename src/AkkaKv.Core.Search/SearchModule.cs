@@ -4,6 +4,7 @@ using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search.Commands;
+using AkkaKv.Core.Search.Hybrid;
 using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Core.State;
 
@@ -29,7 +30,7 @@ internal sealed class SearchModule : Module
         // Search indexes
         new FtAggregate(), new FtAliasAdd(), new FtAliasDel(), new FtAliasUpdate(), new FtAlter(), new FtCreate(), new FtDropIndex(),
         new FtInfo(), new FtList(), new FtPart(), new FtSearch(), new FtTagVals(), new IndexSettled(), new IndexState(),
-        new FtDrop(), new FtExplain(), new FtExplainCli(), new FtProfile(),
+        new FtDrop(), new FtExplain(), new FtExplainCli(), new FtHybrid(), new FtProfile(),
 
         // Vector sets
         new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),

@@ -21,10 +21,12 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
 
     public bool TryTake(ReadOnlySpan<byte> keyword)
     {
-        if (Left == 0 || !_arguments.Is(_next, keyword)) return false;
+        if (!IsNext(keyword)) return false;
         _keyword = _next++;
         return true;
     }
+
+    public readonly bool IsNext(ReadOnlySpan<byte> keyword) => Left > 0 && _arguments.Is(_next, keyword);
 
     /// <summary>Returns true if the argument after the next one is a keyword.</summary>
     public readonly bool IsSecond(ReadOnlySpan<byte> keyword) => Left > 1 && _arguments.Is(_next + 1, keyword);
@@ -86,6 +88,9 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
 
     public void RejectNext() =>
         Fail(Left == 0 ? Errors.Syntax : $"Unknown argument `{Errors.Quote(_arguments[_next])}` at position {_next}");
+
+    /// <summary>Fails because the next argument, which must exist, does not belong in a clause.</summary>
+    public void RejectNextIn(string clause) => Fail($"Unknown argument `{Errors.Quote(_arguments[_next])}` in {clause}");
 
     /// <param name="error">Null for no failure.</param>
     public void Fail(string? error)

@@ -15,11 +15,11 @@ internal sealed class QueryProfiler
 
     private readonly Func<double>? _clock;
     private readonly WorkBudget _budget;
-    private readonly bool _isLimited;
     private readonly double _start;
     private readonly Dictionary<QueryNode, (double Time, int Matches)> _nodes = [];
-    private readonly List<Value> _queries = [];
     private readonly List<Stage> _stages = [];
+    private readonly List<(string Name, Value Report)> _subqueries = [];
+    private Value _conditions;
     private Stage? _running;
     private double _stageStart;
     private double _parsingTime;
@@ -29,9 +29,11 @@ internal sealed class QueryProfiler
     {
         _clock = context.Local?.Clock;
         _budget = budget;
-        _isLimited = isLimited;
+        IsLimited = isLimited;
         _start = _stageStart = Now;
     }
+
+    public bool IsLimited { get; }
 
     public double Now => _clock?.Invoke() ?? 0;
 
@@ -43,10 +45,10 @@ internal sealed class QueryProfiler
     {
         EndStage("Index", matches);
         var described = Describe(filter, depth: 0);
-        _queries.Add(nearest is null ? described : Map(
+        _conditions = nearest is null ? described : Map(
             ("Type", Text("VECTOR")), ("Time", Time(_stages[^1].Time)), (Matches, Value.Of(matches)),
             ("Vector search mode", ModeOf(nearest.Distances)),
-            ("Child iterator", filter is AllNode and not OptionalNode ? default : described)));
+            ("Child iterator", filter is AllNode and not OptionalNode ? default : described));
         Lap();
     }
 
@@ -61,12 +63,19 @@ internal sealed class QueryProfiler
         return Enumerate(stage, rows);
     }
 
+    /// <summary>Adds a subquery that has just ended. Its time counts for none of this profiler's stages.</summary>
+    public void AddSubquery(string name, QueryProfiler profiler)
+    {
+        _subqueries.Add((name, profiler.Report()));
+        Lap();
+    }
+
+    public Value ReportSubqueries() => Map([.. _subqueries]);
+
     public Value Report() => Map(
         ("Total profile time", Time(Now - _start)), ("Parsing time", Time(_parsingTime)), ("Pipeline creation time", Time(0)),
         ("Warning", List(Text("None"))),
-        ("Iterators profile", _queries.Count <= 1
-            ? _queries.SingleOrDefault()
-            : Map(("Type", Text("UNION")), ("Child iterators", List(_queries)))),
+        ("Iterators profile", _conditions),
         ("Result processors profile", List(_stages.Select(static stage => stage.Describe()))));
 
     private static Value ModeOf(VectorDistances distances) => Text(distances.HasUsedGraph ? "GRAPH" : "SCAN");
@@ -104,7 +113,7 @@ internal sealed class QueryProfiler
     private Value DescribeChildren(QueryNode node, int depth)
     {
         if (node.Children is [] || depth == DepthMax) return default;
-        if (_isLimited && node is OrNode && node.Children.All(static child => child is TagNode))
+        if (IsLimited && node is OrNode && node.Children.All(static child => child is TagNode))
             return Text($"The number of iterators in the union is {node.Children.Count}");
         var children = node.Children.Select(child => Describe(child, depth + 1));
         return node is JunctionNode ? List(children) : children.Single();

@@ -22,7 +22,7 @@ internal static class CommandTraits
         tdigest.revrank tdigest.trimmed_mean topk.count topk.info topk.list topk.query
         json.arrindex json.arrlen json.debug json.get json.mget json.objkeys json.objlen json.resp json.strlen json.type
         vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vsim
-        ft._list ft.aggregate ft.explain ft.explaincli ft.info ft.profile ft.search ft.tagvals
+        ft._list ft.aggregate ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.tagvals
         command echo info lastsave memory ping pubsub role time
         """);
 
@@ -32,7 +32,7 @@ internal static class CommandTraits
 
     private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
 
-    private static readonly FrozenSet<string> Queries = Set("ft.aggregate ft.profile ft.search ft.tagvals");
+    private static readonly FrozenSet<string> Queries = Set("ft.aggregate ft.hybrid ft.profile ft.search ft.tagvals");
 
     private static readonly FrozenSet<string> Scripts = Set("eval eval_ro evalsha evalsha_ro fcall fcall_ro");
 
@@ -41,7 +41,7 @@ internal static class CommandTraits
         lolwut member module ping publish pubsub randomkey readonly readwrite role save scan script shard slowlog stage swapdb time wait
         waitaof
         ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.config ft.create ft.cursor ft.drop ft.dropindex
-        ft.explain ft.explaincli ft.info ft.profile ft.search ft.tagvals
+        ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.tagvals
         """);
 
     private static readonly FrozenSet<string> WithKeySecond = Set("bitop json.debug memory object xgroup xinfo");

@@ -43,12 +43,18 @@ internal sealed class AggregateOptions(QueryContext context)
     public static RowRange ReadRange(ref ArgumentReader reader) =>
         new(reader.TakeInteger(0, long.MaxValue), reader.TakeInteger(0, long.MaxValue));
 
-    /// <summary>Returns the error reply, or null.</summary>
-    public string? Read(RequestArguments arguments, IndexDefinition definition, WorkBudget budget)
+    /// <summary>Charges for parsing and keeping the arguments from index 3 on. Returns false if the budget is exhausted.</summary>
+    public static bool TryCharge(RequestArguments arguments, IndexDefinition definition, WorkBudget budget)
     {
         var bytes = 0L;
         for (var i = 3; i < arguments.Count; i++) bytes += ArgumentBytes + (2 * HeapSize.OfBytes(arguments[i].Length));
-        if (!budget.Allocate(bytes) || !budget.Visit((long)arguments.Count * (ArgumentCost + (definition.Fields.Count / 2)))) return null;
+        return budget.Allocate(bytes) && budget.Visit((long)arguments.Count * (ArgumentCost + (definition.Fields.Count / 2)));
+    }
+
+    /// <summary>Returns the error reply, or null.</summary>
+    public string? Read(RequestArguments arguments, IndexDefinition definition, WorkBudget budget)
+    {
+        if (!TryCharge(arguments, definition, budget)) return null;
         var reader = new ArgumentReader(arguments, first: 3);
         while (reader.Left > 0)
         {
@@ -65,7 +71,7 @@ internal sealed class AggregateOptions(QueryContext context)
     /// <summary>The count is always exact.</summary>
     private static bool TryReadCount(ref ArgumentReader reader) => reader.TryTake("WITHCOUNT"u8) || reader.TryTake("WITHOUTCOUNT"u8);
 
-    private static Action<Pipeline>? TryReadStep(ref ArgumentReader reader) =>
+    public static Action<Pipeline>? TryReadStep(ref ArgumentReader reader) =>
         reader.TryTake("LOAD"u8) ? ReadLoad(ref reader)
         : reader.TryTake("APPLY"u8) ? ReadApply(ref reader)
         : reader.TryTake("GROUPBY"u8) ? ReadGroup(ref reader)

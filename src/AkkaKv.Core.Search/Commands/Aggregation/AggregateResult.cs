@@ -67,6 +67,13 @@ internal sealed class AggregateResult
         }
     }
 
+    /// <summary>Writes all rows as an array of maps, with nothing around them.</summary>
+    public void WriteRows(ReplyWriter reply)
+    {
+        reply.Array(Count);
+        for (ReadOnlySpan<byte> rows = _rows; !rows.IsEmpty;) ReplyTranscoder.Copy(ref rows, reply);
+    }
+
     private static void WriteResp3(ReplyWriter reply, scoped ref ReadOnlySpan<byte> rows)
     {
         reply.Map(2);

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 
@@ -64,17 +63,8 @@ internal static class PartRows
         return Decode(entries.Take((int)Math.Min(entries.Count, nearest)), columns, run);
     }
 
-    private static IEnumerable<Value[]> Decode(IEnumerable<Entry> entries, int columns, PipelineRun run)
-    {
-        var row = new Value[columns];
-        foreach (var entry in entries)
-        {
-            entry.Part.ReadRow(entry.Row, row, run.Budget);
-            if (entry.Part.IsMalformed) run.Fail(Errors.Syntax);
-            if (run.IsStopped) break;
-            yield return row;
-        }
-    }
+    private static IEnumerable<Value[]> Decode(IEnumerable<Entry> entries, int columns, PipelineRun run) =>
+        EncodedRow.Decode(entries.Select(static entry => new EncodedRow(entry.Part, entry.Row)), columns, run);
 
     /// <param name="Number">Keeps the documents of one write in the order in which their shard has sent them.</param>
     private readonly record struct Entry(double Distance, long Version, int Number, PartReader Part, ReadOnlyMemory<byte> Row)
