@@ -20,6 +20,6 @@ internal static class ComparedCommands
 
     /// <summary>Returns false for containers of subcommands, help, settings, and cursors, whose ids each server chooses.</summary>
     public static bool IsComparable(string name) =>
-        !Step.IsContainer(name) && name is not ("FT.CURSOR READ" or "FT.CURSOR DEL" or "FT.CONFIG GET" or "FT.CONFIG SET")
+        !Step.IsContainer(name) && name is not ("FT.CURSOR READ" or "FT.CURSOR DEL" or "FT.CURSOR GC" or "FT.CONFIG GET" or "FT.CONFIG SET")
         && !name.EndsWith(" HELP", StringComparison.Ordinal);
 }

@@ -20,12 +20,16 @@ internal static class CursorCommands
         {
             Categories = Categories.Search | Categories.Read,
         },
+        new(SearchCommand.GroupName, "FT.CURSOR|GC index cursor", "Deletes all expired cursors, and returns their number.", Flags, Collect)
+        {
+            Categories = Categories.Search | Categories.Read,
+        },
     ];
 
     private static void Read(CommandContext context, RequestArguments arguments)
     {
         var reader = new ArgumentReader(arguments, first: 4);
-        long? count = reader.TryTake("COUNT"u8) ? reader.TakeInteger(1, long.MaxValue) : null;
+        long? count = reader.TryTake("COUNT"u8) && reader.TakeInteger(0, long.MaxValue) is > 0 and var rows ? rows : null;
         if (reader.Left > 0)
             reader.RejectNext();
         var cursors = context.Gateway.Search.Cursors;
@@ -46,6 +50,9 @@ internal static class CursorCommands
         var isDeleted = context.Gateway.Search.Cursors.Delete(IdIn(arguments), context.Client.User!, context.Settings.Now);
         context.ReplyOkOrError(isDeleted ? null : "Cursor does not exist");
     }
+
+    private static void Collect(CommandContext context, RequestArguments arguments) =>
+        context.Replies.Integer(context.Gateway.Search.Cursors.Expire(context.Settings.Now));
 
     private static long IdIn(RequestArguments arguments) => RespNumber.TryParse(arguments[3], out var id) ? id : 0;
 }

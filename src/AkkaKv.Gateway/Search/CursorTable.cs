@@ -87,16 +87,19 @@ internal sealed class CursorTable(TableCharge charge)
             return Find(id, user, now) is not null && Remove(id);
     }
 
-    /// <summary>Deletes the cursors that have been idle for too long.</summary>
-    public void Expire(long now)
+    /// <summary>Deletes the cursors that have been idle for too long, and returns their number.</summary>
+    public int Expire(long now)
     {
         lock (_lock)
         {
+            var before = _open.Count;
             foreach (var (id, entry) in _open)
             {
                 if (entry.IsExpired(now))
                     Remove(id);
             }
+
+            return before - _open.Count;
         }
     }
 

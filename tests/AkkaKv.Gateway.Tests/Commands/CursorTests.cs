@@ -70,6 +70,16 @@ public sealed class CursorTests : IDisposable
     }
 
     [Fact]
+    public void Collection_leaves_a_live_cursor_and_a_count_of_0_leaves_its_page_size()
+    {
+        var id = Open();
+
+        Assert.Equal("0", $"{Do($"FT.CURSOR GC i {id}")}");
+        Assert.Equal($"[[5, [n, 2]], {id}]", $"{Do($"FT.CURSOR READ i {id} COUNT 0")}");
+        Assert.Equal(1, Cursors.Expire(_fixture.Context.Settings.Now + 300_001));
+    }
+
+    [Fact]
     public void Only_its_user_has_a_cursor_and_only_while_permitted()
     {
         Do("ACL SETUSER ada on nopass +@search ~k*");
