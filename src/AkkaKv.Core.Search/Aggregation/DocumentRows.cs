@@ -6,8 +6,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Search.Aggregation;
 
 /// <summary>Turns the documents of a query into rows. A document is loaded only for a value that the index does not have.</summary>
-/// <param name="listsMatches">True to show all matches of a JSON path, as from dialect 3 on.</param>
-internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, bool listsMatches)
+internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, QueryOptions options)
 {
     private const int ValueCost = 3;
 
@@ -28,6 +27,8 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
     public Columns Columns { get; } = new(run);
 
     private bool IsJson => definition.KeyType == ItemType.Json;
+
+    private bool IsCorrected => options.Context.Features.HasCorrectedQueries;
 
     /// <summary>Adds a number that the query computes, such as a distance.</summary>
     /// <param name="key">Null if the rows are not read here, but come from the shards.</param>
@@ -97,18 +98,44 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
         if (IsKey(identifier)) return hit => run.NewText(hit.Key);
         if (IsJson && identifier is not [(byte)'$', ..]) return static _ => default;
         run.Fail(DocumentPath.Parse(identifier, definition.KeyType, run.Budget, out var path));
-        return hit => Get(hit, path);
+        return WithAllDigits(hit => Get(hit, path), path);
     }
 
     /// <param name="isLoaded">True for the value as it is stored. The index has only the first of an array, and may fold the case.</param>
-    private Func<Hit, Value> SourceOf(IndexField field, bool isLoaded)
+    private Func<Hit, Value> SourceOf(IndexField field, bool isLoaded) =>
+        isLoaded ? WithAllDigits(CheapestSourceOf(field, isLoaded), field.Path) : CheapestSourceOf(field, isLoaded);
+
+    private Func<Hit, Value> CheapestSourceOf(IndexField field, bool isLoaded)
     {
         var isSortable = field.Is(FieldOptions.Sortable);
+        if (IsCorrected && IsJson && options.ListsMatches && !isSortable) return hit => Get(hit, field.Path);
         var isIndexed = field.Kind == FieldKind.Numeric ? isSortable || !field.Is(FieldOptions.NoIndex) : field.HasTerms && isSortable;
         var isExact = !IsJson && (field.Kind == FieldKind.Numeric || field.Is(FieldOptions.Unf));
         if (isIndexed && (isExact || !isLoaded)) return hit => GetIndexed(hit, field);
         if (IsJson || field.Kind != FieldKind.Numeric) return hit => Get(hit, field.Path);
         return hit => Get(hit, field.Path) is var text && run.NumberOf(text) is { } number ? Value.Of(number) : text;
+    }
+
+    /// <summary>Makes replies show a loaded number with all its digits, whereas they round a computed one.</summary>
+    private Func<Hit, Value> WithAllDigits(Func<Hit, Value> source, DocumentPath path)
+    {
+        if (!IsCorrected) return source;
+        return hit =>
+        {
+            var value = source(hit);
+            return value is { Kind: ValueKind.Number, Shown: null } ? value with { Shown = DigitsOf(value.Number, hit, path) } : value;
+        };
+    }
+
+    /// <summary>Returns null if a reply would not round the number.</summary>
+    private byte[]? DigitsOf(double number, Hit hit, DocumentPath path)
+    {
+        var isLarge = Math.Abs(number) >= ExactNumber.IntegerMax;
+        if ((!isLarge && double.IsInteger(number)) || !run.Budget.Visit(Evaluation.ConversionCost)) return null;
+        ReadOnlyMemory<byte>? stored = null;
+        if (isLarge) DocumentParts.TryGet(_document ??= _reader!.Load(hit.Key), path, listsMatches: false, run.Budget, out stored);
+        var digits = stored is { } text ? ExactNumber.Normalize(text, run.Budget).ToArray() : ExactNumber.Format(number);
+        return digits.Length > Value.RoundedDigits && run.Budget.Allocate(Value.Bytes + digits.Length) ? digits : null;
     }
 
     private Value GetIndexed(Hit hit, IndexField field)
@@ -121,7 +148,7 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
     }
 
     private Value Get(Hit hit, DocumentPath path) =>
-        DocumentProperties.ValueOf(_document ??= _reader!.Load(hit.Key), path, listsMatches, run);
+        DocumentProperties.ValueOf(_document ??= _reader!.Load(hit.Key), path, options.ListsMatches, run);
 
     private Value AllFieldsOf(Hit hit)
     {

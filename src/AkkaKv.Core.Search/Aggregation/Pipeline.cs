@@ -24,6 +24,10 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     /// <summary>The columns after the steps so far.</summary>
     public Columns Columns { get; private set; } = documents.Columns;
 
+    public Features Features => options.Context.Features;
+
+    public bool HasConversions => Features.HasCorrectedQueries;
+
     private bool IsGrouped => Columns != documents.Columns;
 
     /// <summary>The first steps, which look at one row at a time.</summary>
@@ -64,8 +68,10 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     /// <summary>As in Redis, a LIMIT right before a SORTBY applies to the sorted rows.</summary>
     public void Sort(RowOrder order, long? countMax)
     {
+        // SORTBY 0 sorts nothing, and so has no default count.
+        if (order.IsEmpty && Features.HasCorrectedQueries) countMax ??= long.MaxValue;
         var isLimited = _steps is [.., LimitStep] and not [.., SortStep, LimitStep];
-        var reversesTies = !IsGrouped && TieOrder.At(options.Context.Features, order.EndsDescending).IsReversed;
+        var reversesTies = !IsGrouped && TieOrder.At(Features, order.EndsDescending).IsReversed;
         _steps.Insert(_steps.Count - (isLimited ? 1 : 0), new SortStep(order, reversesTies) { CountMax = countMax });
     }
 

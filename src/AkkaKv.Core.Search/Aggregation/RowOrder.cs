@@ -5,6 +5,8 @@ namespace AkkaKv.Core.Search.Aggregation;
 /// <summary>Orders rows by some of their columns. A row without a value comes last in both directions.</summary>
 internal sealed class RowOrder((int Column, bool IsDescending)[] keys)
 {
+    public bool IsEmpty => keys is [];
+
     public bool EndsDescending => keys is [.., (_, true)];
 
     public static int Compare(in Value left, in Value right, bool isDescending) =>

@@ -4,8 +4,12 @@ using AkkaKv.Core.Search.Expressions;
 namespace AkkaKv.Core.Search.Aggregation;
 
 /// <summary>MIN and MAX. A string that spells a number counts as that number.</summary>
-internal sealed class ExtremeReducer(int column, bool isMax) : Reducer<Value>
+internal sealed class ExtremeReducer(int column, bool isMax, Features features) : Reducer<Value>
 {
+    /// <summary>The result for a group without values.</summary>
+    private readonly Value _ofNone =
+        features.HasCorrectedQueries ? Value.Of(isMax ? double.NegativeInfinity : double.PositiveInfinity) : Value.Null;
+
     public override void Add(int group, Value[] row, PipelineRun run)
     {
         ref var best = ref StateOf(group);
@@ -13,7 +17,7 @@ internal sealed class ExtremeReducer(int column, bool isMax) : Reducer<Value>
         if (run.Budget.Compare(value.Size) && RowOrder.Compare(value, best, isMax) < 0) best = value;
     }
 
-    public override Value ResultOf(int group, PipelineRun run) => StateOf(group).IsNull ? Value.Null : StateOf(group);
+    public override Value ResultOf(int group, PipelineRun run) => StateOf(group).IsNull ? _ofNone : StateOf(group);
 }
 
 /// <param name="by">The column that decides which row is first; null for the row that comes first.</param>

@@ -9,10 +9,13 @@ internal sealed class FtAliasUpdate() : AliasCommand(645, "FT.ALIASUPDATE alias 
 internal abstract class AliasCommand(int code, string line, string summary, bool replaces)
     : DefinitionCommand(code, line, summary, CommandFlags.DenyOutOfMemory)
 {
+    private const string NotAnIndex = "Unknown index name (or name is an alias itself)";
+
     protected sealed override string? Change(ref Execution x, WorkBudget budget)
     {
         if (Find(x, x[2], budget, out var index, out _) is { } denial) return denial;
-        if (index is null || !x[2].SequenceEqual(index)) return "Unknown index name (or name is an alias itself)";
+        if (index is null) return WithNoSuchIndex(NotAnIndex, x[2], x.Features);
+        if (!x[2].SequenceEqual(index)) return NotAnIndex;
         if (x.GetIndexes().Find(x[1]) is { IsFound: true } existing)
         {
             if (!new IndexEntry(existing.Value).IsAlias) return "Alias conflicts with an existing index name";

@@ -104,7 +104,7 @@ internal sealed class FtAlter() : DefinitionCommand(
     protected override string? Change(ref Execution x, WorkBudget budget)
     {
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
-        if (name is null) return "Unknown index name";
+        if (name is null) return WithNoSuchIndex("Unknown index name", x[1], x.Features);
         if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
         var reader = new ArgumentReader(x.Arguments, first: 2);
         reader.TryTake("SKIPINITIALSCAN"u8);

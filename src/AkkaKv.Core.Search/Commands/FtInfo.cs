@@ -25,7 +25,7 @@ internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the 
 
     /// <summary>Programs look for the words of Redis 7 or those of Redis 8, to decide whether to create their index.</summary>
     protected override string UnknownError(ReadOnlySpan<byte> name, Features features) =>
-        features.HasCorrectedQueries ? $"Unknown index name {base.UnknownError(name, features)}" : "Unknown index name";
+        WithNoSuchIndex("Unknown index name", name, features);
 
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {

@@ -10,7 +10,8 @@ internal sealed class FtSearch() : IndexQuery(
         + "[GEOFILTER field longitude latitude radius M|KM|MI|FT] [INKEYS count key [key ...]] [INFIELDS count field [field ...]] "
         + "[RETURN count field [field ...]] [SUMMARIZE [FIELDS count field [field ...]] [FRAGS num] [LEN words] [SEPARATOR separator]] "
         + "[HIGHLIGHT [FIELDS count field [field ...]] [TAGS open close]] [SLOP slop] [INORDER] [LANGUAGE language] [SCORER scorer] "
-        + "[SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] [DIALECT dialect]",
+        + "[SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] "
+        + "[FORMAT STRING|EXPAND] [DIALECT dialect]",
     "Returns the documents that match a query.")
 {
     public override string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader)
@@ -19,11 +20,12 @@ internal sealed class FtSearch() : IndexQuery(
             return error;
         var results = new SearchResults(reader, query, options);
         if (results.Error is not null) return results.Error;
+        if (ExpandedValue.Check(x, options.Query, reader.Definition) is { } badFormat) return badFormat;
 
         var ids = query.Find(reader, options.Filters);
         var rows = results.RowsOf(ids, new RowRange(options.Offset, options.Count));
         if (!reader.Budget.IsExhausted && x.Budget.TryHold(reader.Budget.HeapBytes))
-            new SearchReply(options).Write(x.Reply, ids.Count, rows);
+            new SearchReply(options, reader.Budget).Write(x.Reply, ids.Count, rows);
         return null;
     }
 
@@ -49,6 +51,7 @@ internal sealed class FtSearch() : IndexQuery(
     {
         var (index, context, parts, budget) = input;
         if (Parse(arguments, index.Index.Definition, context, budget, out var options, out var query) is { } error) return error;
+        if (ExpandedValue.Check(x, options.Query, index.Index.Definition) is { } badFormat) return badFormat;
         var (total, rows) = (0L, new List<SearchRow>());
         foreach (var part in parts)
         {
@@ -67,7 +70,7 @@ internal sealed class FtSearch() : IndexQuery(
         var isDescending = options.SortBy is null ? query.Nearest is null : options.IsDescending;
         rows.Sort(SearchRow.Order(static row => row.Value, isDescending, TieOrder.At(context.Features, options.IsDescending)));
         var first = (int)Math.Min(options.Offset, rows.Count);
-        new SearchReply(options).Write(x.Reply, total, rows.GetRange(first, (int)Math.Min(options.Count, rows.Count - first)));
+        new SearchReply(options, budget).Write(x.Reply, total, rows.GetRange(first, (int)Math.Min(options.Count, rows.Count - first)));
         return null;
     }
 

@@ -27,8 +27,16 @@ internal static class QueryArguments
         else if (reader.TryTake("SCORER"u8)) options.Scorer = ReadScorer(ref reader);
         else if (reader.TryTake("BM25STD_TANH_FACTOR"u8)) options.TanhFactor = reader.TakeInteger(1, TanhFactorMax);
         else if (reader.TryTake("TIMEOUT"u8)) reader.TakeInteger(0, long.MaxValue); // A result is never partial.
+        else if (options.Context.Features.HasCorrectedQueries && reader.TryTake("FORMAT"u8)) options.IsExpanded = ReadIsExpand(ref reader);
         else return false;
         return true;
+    }
+
+    private static bool ReadIsExpand(ref ArgumentReader reader)
+    {
+        if (reader.TryTake("EXPAND"u8)) return true;
+        if (!reader.TryTake("STRING"u8)) reader.Reject("expected STRING or EXPAND");
+        return false;
     }
 
     private static int? ReadSlop(ref ArgumentReader reader) => reader.TakeInteger(-1, int.MaxValue) is >= 0 and var slop ? (int)slop : null;

@@ -13,12 +13,12 @@ internal static class ResultEnvelope
     }
 
     /// <summary>The results must follow, and then <see cref="EndResp3"/>.</summary>
-    public static void BeginResp3(ReplyWriter reply, int results)
+    public static void BeginResp3(ReplyWriter reply, int results, bool isExpanded)
     {
         reply.Map(5);
         reply.Bulk("attributes"u8);
         reply.Array(0);
-        reply.Field("format", "STRING");
+        reply.Field("format", isExpanded ? "EXPAND" : "STRING");
         reply.Bulk("results"u8);
         reply.Array(results);
     }

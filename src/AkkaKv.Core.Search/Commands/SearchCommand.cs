@@ -24,6 +24,10 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
     /// <summary>False for a command that is kept out of the log, so that its replies and costs can change in any release.</summary>
     public virtual bool RunsInLog => true;
 
+    /// <summary>Adds Redis 8's words for an unknown index to those of Redis 7, because programs look for either.</summary>
+    protected static string WithNoSuchIndex(string error, ReadOnlySpan<byte> name, Features features) =>
+        features.HasCorrectedQueries ? $"{error} {Errors.Quote(name)}: no such index" : error;
+
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
     {
@@ -142,6 +146,10 @@ internal abstract class IndexQuery(int code, string line, string summary) : Shar
     public abstract string? Read(ref Execution x, scoped RequestArguments arguments, IndexReader reader);
 
     public abstract string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part);
+
+    /// <summary>The error begins with the text of Redis 8, and ends with that of Redis 7.</summary>
+    protected override string UnknownError(ReadOnlySpan<byte> name, Features features) =>
+        (features.HasCorrectedQueries ? "No such index " : "") + base.UnknownError(name, features);
 
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
         index.IsTooLarge ? MemoryError(x[1])

@@ -1,9 +1,10 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>Writes the reply of FT.SEARCH.</summary>
-internal sealed class SearchReply(SearchOptions options)
+internal sealed class SearchReply(SearchOptions options, WorkBudget budget)
 {
     public void Write(ReplyWriter reply, long total, List<SearchRow> rows)
     {
@@ -20,12 +21,13 @@ internal sealed class SearchReply(SearchOptions options)
         else reply.Null();
     }
 
-    private static void WriteFields(ReplyWriter reply, List<NamedValue> fields)
+    private void WriteFields(ReplyWriter reply, List<NamedValue> fields, bool isExpanded)
     {
         foreach (var (name, value) in fields)
         {
             reply.Bulk(name.Span);
-            WriteValue(reply, value);
+            if (isExpanded && value is { } json) ExpandedValue.Write(reply, json.Span, budget);
+            else WriteValue(reply, value);
         }
     }
 
@@ -42,13 +44,13 @@ internal sealed class SearchReply(SearchOptions options)
             if (options.WithPayloads) WriteValue(reply, row.Payload);
             if (options.WithSortKeys) WriteValue(reply, row.SortKey);
             if (options.HasContent) reply.Array(2 * row.Fields.Count);
-            WriteFields(reply, row.Fields);
+            WriteFields(reply, row.Fields, options.Query.IsExpanded);
         }
     }
 
     private void WriteResp3(ReplyWriter reply, long total, List<SearchRow> rows)
     {
-        ResultEnvelope.BeginResp3(reply, rows.Count);
+        ResultEnvelope.BeginResp3(reply, rows.Count, options.Query.IsExpanded);
         for (var i = 0; i < rows.Count && !reply.IsTooLong; i++) WriteResp3(reply, rows[i]);
         ResultEnvelope.EndResp3(reply, total);
     }
@@ -59,7 +61,7 @@ internal sealed class SearchReply(SearchOptions options)
         if (options.WithPayloads) members.Add(new("payload"u8.ToArray(), row.Payload));
         if (options.WithSortKeys) members.Add(new("sortkey"u8.ToArray(), row.SortKey));
         reply.Map(members.Count + (options.WithScores ? 1 : 0) + (options.HasContent ? 2 : 1));
-        WriteFields(reply, members);
+        WriteFields(reply, members, isExpanded: false);
         if (options.WithScores)
         {
             reply.Bulk("score"u8);
@@ -70,7 +72,7 @@ internal sealed class SearchReply(SearchOptions options)
         {
             reply.Bulk("extra_attributes"u8);
             reply.Map(row.Fields.Count);
-            WriteFields(reply, row.Fields);
+            WriteFields(reply, row.Fields, options.Query.IsExpanded);
         }
 
         reply.Bulk("values"u8);

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search.Commands;
 
-/// <summary>Resolves the names in SORTBY and RETURN, and takes the rows of FT.SEARCH from the documents.</summary>
+/// <summary>Sorts the documents of FT.SEARCH, and takes the rows from them.</summary>
 internal sealed class SearchResults
 {
     private const int RowBytes = 128;
@@ -18,9 +18,7 @@ internal sealed class SearchResults
     private readonly SearchOptions _options;
     private readonly QueryNode _filter;
     private readonly IndexField? _sortField;
-
-    /// <summary>What precedes the whole document, or what RETURN names. A column has either distances or a path.</summary>
-    private readonly List<(byte[] Name, VectorDistances? Distances, DocumentPath? Path)> _columns = [];
+    private readonly List<SearchColumn> _columns = [];
     private Highlighter? _highlighter;
 
     public SearchResults(IndexReader reader, Query query, SearchOptions options)
@@ -36,17 +34,11 @@ internal sealed class SearchResults
         if (options.SortBy is { } name)
         {
             _sortField = definition.FindField(name) is { Kind: not FieldKind.Vector } field ? field : null;
-            SortKey = _sortField is null ? DistancesNamed(query, name) : new FieldSortKey(_sortField);
+            SortKey = _sortField is null ? query.DistancesNamed(name) : new FieldSortKey(_sortField);
             if (SortKey is null) Error = $"Property `{Errors.Quote(name)}` not loaded nor in schema";
         }
 
-        foreach (var distances in options.Returned is null ? query.Distances : []) _columns.Add((distances.Name!, distances, null));
-        if (options.Returned is null && _sortField?.Path.Json is not null) _columns.Add((_sortField.Name, null, _sortField.Path));
-        foreach (var (identifier, shown) in options.Returned ?? [])
-        {
-            if (DistancesNamed(query, identifier) is { } distances) _columns.Add((shown, distances, null));
-            else if (PathOf(identifier) is { } path) _columns.Add((shown, null, path));
-        }
+        _columns = SearchColumn.Resolve(reader, query, options, _sortField);
     }
 
     /// <summary>The error reply if a name cannot be resolved; otherwise null.</summary>
@@ -54,6 +46,8 @@ internal sealed class SearchResults
 
     /// <summary>Without SORTBY, the nearest documents come first.</summary>
     public ISortKey? SortKey { get; }
+
+    private bool IsCorrected => _reader.Context.Features.HasCorrectedQueries;
 
     /// <summary>Sorts the documents that match, and returns a range of them.</summary>
     /// <param name="distances">Null unless the rows need their <see cref="SearchRow.Distance"/>.</param>
@@ -86,49 +80,33 @@ internal sealed class SearchResults
     private static ReadOnlyMemory<byte>? Detach(CollectionItem? document, ReadOnlyMemory<byte>? value) =>
         document is { Type: ItemType.Hash, Header.Fits: true } && value is { } slice ? slice.ToArray().AsMemory() : value;
 
-    private static VectorDistances? DistancesNamed(Query query, byte[] name) =>
-        query.Distances.FirstOrDefault(one => name.AsSpan().SequenceEqual(one.Name));
-
-    /// <summary>Returns null for a name that can be in no document. Like Redis, the reply then leaves it out.</summary>
-    private DocumentPath? PathOf(byte[] identifier)
+    /// <summary>Puts the field of SORTBY first in its hash, as Redis does. It replaces a column with the same name.</summary>
+    private static void MoveForward(List<NamedValue> fields, byte[] name, int columns)
     {
-        var definition = _reader.Definition;
-        if (definition.FindField(identifier) is { } field) return field.Path;
-        var isPossible = definition.KeyType == ItemType.Hash || identifier is [(byte)'$', ..];
-        return isPossible && DocumentPath.Parse(identifier, definition.KeyType, _reader.Budget, out var path) is null ? path : null;
+        var position = fields.FindIndex(columns, field => field.Name.Span.SequenceEqual(name));
+        if (position < 0) return;
+        var moved = fields[position];
+        fields.RemoveAt(position);
+        if (columns > 0 && fields[columns - 1].Name.Span.SequenceEqual(name)) fields[columns - 1] = moved;
+        else fields.Insert(columns, moved);
     }
 
     private SearchRow RowOf(Hit hit, double score, VectorDistances? nearest)
     {
         var budget = _reader.Budget;
-        var listsMatches = _options.Query.Dialect >= 3;
         var fields = new List<NamedValue>();
         CollectionItem? document = null;
         for (var i = 0; _options.HasContent && i < _columns.Count && budget.Visit(ColumnCost); i++)
         {
-            var (name, distances, path) = _columns[i];
-            ReadOnlyMemory<byte>? value = null;
-            if (distances?.Of(_reader, hit.Id) is { } distance) value = Value.FormatRounded(distance);
-            var exists = path is null
-                ? value is not null
-                : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
-            if (path is not null && (path.Json is null || !listsMatches)) value = Highlight(path.Text, value);
-            if (exists && budget.Allocate(name.Length) && budget.Hold(ColumnBytes))
-                fields.Add(new NamedValue(name, Detach(document, value)));
+            var column = _columns[i];
+            if (TryGet(column, hit, ref document, out var value) && budget.Allocate(column.Name.Length) && budget.Hold(ColumnBytes))
+                fields.Add(new NamedValue(column.Name, Detach(document, value)));
         }
 
-        var payloadField = _reader.Definition.PayloadField;
-        if (_options.HasContent && _options.Returned is null)
-        {
-            var columns = fields.Count;
-            DocumentParts.AddAll(document ??= _reader.Load(hit.Key), listsMatches, budget, fields);
-            for (var i = columns; i < fields.Count && document.Type == ItemType.Hash; i++)
-                fields[i] = fields[i] with { Value = Highlight(fields[i].Name.Span, fields[i].Value) };
-            if (payloadField is not null) fields.RemoveAll(field => field.Name.Span.SequenceEqual(payloadField.Text));
-        }
+        if (_options.HasContent && _options.Returned is null) AddAll(document ??= _reader.Load(hit.Key), fields);
 
         ReadOnlyMemory<byte>? payload = null;
-        if (_options.WithPayloads && payloadField is not null)
+        if (_options.WithPayloads && _reader.Definition.PayloadField is { } payloadField)
             DocumentParts.TryGet(document ??= _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
         budget.Allocate(hit.Key.Length);
         return new SearchRow(hit.Key.ToArray(), new DocumentRecord(hit.Record.Span).Version, hit.Value, fields)
@@ -138,6 +116,42 @@ internal sealed class SearchResults
             SortKey = _options.WithSortKeys ? SortKeyOf(hit) : null,
             Distance = nearest?.Of(_reader, hit.Id) ?? 0,
         };
+    }
+
+    /// <summary>Returns false if a document has no value for a column.</summary>
+    /// <param name="document">Null until a column needs it.</param>
+    private bool TryGet(SearchColumn column, Hit hit, ref CollectionItem? document, out ReadOnlyMemory<byte>? value)
+    {
+        var query = _options.Query;
+        value = null;
+        if (column.Distances is { } distances)
+        {
+            if (distances.Of(_reader, hit.Id) is not { } distance) return false;
+            value = query.IsExpanded ? ExactNumber.Format(distance) : Value.FormatRounded(distance);
+            return true;
+        }
+
+        if (column.Path is not { } path)
+        {
+            value = query.IsExpanded ? ExpandedValue.OfText(hit.Key) : hit.Key.ToArray();
+            return _reader.Budget.Allocate(hit.Key.Length);
+        }
+
+        if (!DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, query.ListsMatches, _reader.Budget, out value)) return false;
+        if (path.Json is not null && query.ListsMatches) return true;
+        value = column.IsNumber && value is { } text ? ExactNumber.Normalize(text, _reader.Budget) : Highlight(path.Text, value);
+        return true;
+    }
+
+    /// <summary>Adds a whole document after the columns.</summary>
+    private void AddAll(CollectionItem document, List<NamedValue> fields)
+    {
+        var columns = fields.Count;
+        DocumentParts.AddAll(document, _options.Query.ListsMatches, _reader.Budget, fields);
+        for (var i = columns; i < fields.Count && document.Type == ItemType.Hash; i++)
+            fields[i] = fields[i] with { Value = Highlight(fields[i].Name.Span, fields[i].Value) };
+        if (IsCorrected && _sortField is { Path.Json: null }) MoveForward(fields, _sortField.Name, columns);
+        if (_reader.Definition.PayloadField is { } payload) fields.RemoveAll(field => field.Name.Span.SequenceEqual(payload.Text));
     }
 
     /// <summary>Applies HIGHLIGHT and SUMMARIZE to the value at a path, if they cover a field with that path.</summary>
@@ -157,8 +171,10 @@ internal sealed class SearchResults
     private ReadOnlyMemory<byte>? SortKeyOf(Hit hit)
     {
         if (hit.Value is not { } value || _options.SortBy is null) return null;
-        var isString = value.Text is not null
-            || (_sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable) && _options.Returned is null);
-        return (byte[])[(byte)(isString ? '$' : '#'), .. value.Text ?? Value.FormatRounded(value.Number)];
+        if (value.Text is { } text) return (byte[])[(byte)'$', .. text];
+        var isWhole = _options.Returned is null && (_options.HasContent || !IsCorrected);
+        var isString = isWhole && _sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable);
+        var digits = IsCorrected ? ExactNumber.Format(value.Number) : Value.FormatRounded(value.Number);
+        return (byte[])[(byte)(isString ? '$' : '#'), .. digits];
     }
 }

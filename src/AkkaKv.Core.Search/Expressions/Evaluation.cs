@@ -21,6 +21,13 @@ internal class Evaluation(WorkBudget budget)
         return Value.Null;
     }
 
+    /// <summary>Fails because a string or a list is not a number.</summary>
+    public Value FailToConvert(in Value value)
+    {
+        var shown = value.Kind == ValueKind.Text ? $"'{Errors.Quote(value.Text)}'" : "a list";
+        return Fail($"Could not convert {shown} to a number");
+    }
+
     /// <summary>Returns a number, or the number that a string spells; otherwise null. As in Redis, an empty string is 0.</summary>
     public double? NumberOf(in Value value)
     {

@@ -9,6 +9,9 @@ internal interface IExpressionScope
     /// <summary>What an error advises for an unknown property.</summary>
     string PropertyAdvice => "name it in LOAD, or in the GROUPBY before";
 
+    /// <summary>True if the <see cref="ConversionFunctions"/> exist. Not so in a definition, which older shards must parse too.</summary>
+    bool HasConversions => false;
+
     /// <summary>Returns the position of a property in the rows; null if there is no such property.</summary>
     int? FindProperty(ReadOnlySpan<byte> name);
 
@@ -157,7 +160,7 @@ internal ref struct ExpressionParser
 
     private Expression ReadCall(int start, byte[] name, int depth)
     {
-        var (function, arguments) = (Function.Find(name), new List<Expression>());
+        var (function, arguments) = (Function.Find(name, _scope.HasConversions), new List<Expression>());
         if (function is null && !Ascii.EqualsIgnoreCase(name, "case"u8))
             return Fail(start, $"Unknown function name '{Errors.Quote(name)}'", "there is no such function");
         while (!TryTake(')'))

@@ -16,7 +16,7 @@ internal sealed record Function(string Name, string Parameters, int Cost, Functi
     public const char Text = 's';
     public const char Any = '*';
 
-    private static readonly Function[] All =
+    private static readonly Function[] Basic =
     [
         new("exists", "*", 0, static (arguments, _) => Value.Of(!arguments[0].IsNull)),
         .. NumberFunctions.All, .. TextFunctions.All, .. TimeFunctions.All,
@@ -26,9 +26,12 @@ internal sealed record Function(string Name, string Parameters, int Cost, Functi
 
     public int ArgumentsMax { get; init; } = Parameters.Length;
 
-    public static Function? Find(ReadOnlySpan<byte> name)
+    public static Function? Find(ReadOnlySpan<byte> name, bool hasConversions) =>
+        FindIn(Basic, name) ?? (hasConversions ? FindIn(ConversionFunctions.All, name) : null);
+
+    private static Function? FindIn(Function[] functions, ReadOnlySpan<byte> name)
     {
-        foreach (var function in All)
+        foreach (var function in functions)
             if (Ascii.EqualsIgnoreCase(name, function.Name)) return function;
         return null;
     }

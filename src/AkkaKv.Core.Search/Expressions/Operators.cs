@@ -45,9 +45,7 @@ internal static class Operators
         if (evaluation.NumberOf(left) is { } one && evaluation.NumberOf(right) is { } other)
             return isComparison ? Value.Of(Holds(operation, one, other)) : Value.Of(Calculate(operation, one, other, evaluation.Budget));
         if (operation is Operator.Equal or Operator.NotEqual) return Value.Of(operation == Operator.NotEqual);
-        var wrong = evaluation.NumberOf(left) is null ? left : right;
-        var shown = wrong.Kind == ValueKind.Text ? $"'{Errors.Quote(wrong.Text)}'" : "a list";
-        return evaluation.Fail($"Could not convert {shown} to a number");
+        return evaluation.FailToConvert(evaluation.NumberOf(left) is null ? left : right);
     }
 
     private static bool Holds(Operator comparison, double left, double right) => comparison switch
@@ -60,7 +58,7 @@ internal static class Operators
         _ => left > right,
     };
 
-    /// <summary>As in Redis, a division by zero is not a number.</summary>
+    /// <summary>As in Redis 7, a division by zero is not a number.</summary>
     private static double Calculate(Operator operation, double left, double right, WorkBudget budget) => operation switch
     {
         Operator.Add => left + right,

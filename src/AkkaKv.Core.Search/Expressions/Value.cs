@@ -26,6 +26,9 @@ internal readonly struct Value
     /// <summary>The memory of a string in a list, without its bytes.</summary>
     public const int ItemBytes = 2 * Bytes;
 
+    /// <summary>The precision of <see cref="FormatRounded"/>.</summary>
+    public const int RoundedDigits = 12;
+
     private const int HeaderBytes = 16;
 
     private readonly object? _content;
@@ -80,8 +83,10 @@ internal readonly struct Value
         return left.Items.Length - right.Items.Length;
     }
 
+    public static bool IsInt64(double number) => number is >= long.MinValue and < long.MaxValue && double.IsInteger(number);
+
     /// <summary>As in Redis, a 64-bit integer has all its digits, and any other number 12.</summary>
-    public static byte[] Format(double number) => number is >= long.MinValue and < long.MaxValue && double.IsInteger(number)
+    public static byte[] Format(double number) => IsInt64(number)
         ? Encoding.ASCII.GetBytes(((long)number).ToString(CultureInfo.InvariantCulture))
         : FormatRounded(number);
 

@@ -24,7 +24,7 @@ internal sealed class HybridPlan
         _definition = definition;
         _run = run;
         Subqueries = subqueries;
-        Documents = new DocumentRows(definition, run, listsMatches: options.Query.Dialect >= 3);
+        Documents = new DocumentRows(definition, run, options.Query);
         _pipeline = new Pipeline(Documents, options.Query, run);
     }
 

@@ -7,8 +7,14 @@ internal sealed class QueryOptions(QueryContext context)
 
     public QueryContext Context { get; } = context;
 
-    /// <summary>From 2 on, operators bind as usual. From 3 on, replies list all matches of a JSON path.</summary>
+    /// <summary>From 2 on, operators bind as usual.</summary>
     public int Dialect { get; set; } = context.DefaultDialect;
+
+    /// <summary>True for FORMAT EXPAND.</summary>
+    public bool IsExpanded { get; set; }
+
+    /// <summary>True if replies list all matches of a JSON path, instead of the first.</summary>
+    public bool ListsMatches => Dialect >= 3 || IsExpanded;
 
     /// <summary>The values of PARAMS, by their names in Latin-1.</summary>
     public SortedDictionary<string, byte[]> Parameters { get; } = new(StringComparer.Ordinal);
@@ -47,6 +53,8 @@ internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<V
         reader.Context.Profiler?.OnFound(filter, Nearest, ids.Count);
         return ids;
     }
+
+    public VectorDistances? DistancesNamed(byte[] name) => Distances.FirstOrDefault(one => name.AsSpan().SequenceEqual(one.Name));
 
     public QueryNode FilterWith(IReadOnlyList<QueryNode> conditions) => conditions is [] ? Filter : new AndNode([Filter, .. conditions]);
 }

@@ -12,7 +12,7 @@ public sealed class SearchCommandTests
     {
         const string Transcript = """
             FT.INFO i = -Unknown index name i: no such index
-            FT.SEARCH i * = -i: no such index
+            FT.SEARCH i * = -No such index i: no such index
             FT.DROPINDEX i = -Unknown Index name
             FT.CREATE i SCHEMA t TAG = OK
             FT.CREATE j SCHEMA t TEXT SORTABLE weight NUMERIC = OK

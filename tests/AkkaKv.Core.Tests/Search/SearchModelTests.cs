@@ -151,6 +151,7 @@ public sealed class SearchModelTests
         var ascending = matches.OrderBy(match => isSorted ? NumberOf(match.Fields) ?? -1 : 0).ThenBy(static match => match.Version.Value)
             .ThenBy(static match => match.Key.Length).ThenBy(static match => match.Key, StringComparer.Ordinal);
         var page = (isSorted ? ascending.Reverse() : ascending).Skip(offset).Take(15)
+            .Select(match => (match.Key, Fields: match.Fields.OrderByDescending(field => isSorted && field.Key == "n")))
             .Select(static match => $", {match.Key}, [{string.Join(", ", match.Fields.Select(static f => $"{f.Key}, {f.Value}"))}]");
         return (
             SearchStore.Split($"FT.SEARCH i `{text}` LIMIT {offset} 15 DIALECT 2 {(isSorted ? "SORTBY n DESC" : "SCORER DOCSCORE")}"),

@@ -73,7 +73,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
         _isDown = true;
 
         Assert.All([Search, "FT.INFO i"], line => Assert.StartsWith("-TRYAGAIN shard 1 cannot be", Do(line), StringComparison.Ordinal));
-        Assert.Equal(("[i]", "-other: no such index"), (Do("FT._LIST"), Do("FT.SEARCH other *")));
+        Assert.Equal(("[i]", "-No such index other: no such index"), (Do("FT._LIST"), Do("FT.SEARCH other *")));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 
@@ -13,9 +14,13 @@ internal sealed class SearchQuery
     private readonly int _rowsMax = SearchSchema.Covered.Length;
     private readonly bool _hasContent;
     private readonly bool _isAggregation;
+    private readonly bool _hasColumns;
+    private readonly bool _isCorrected;
 
-    public SearchQuery(Prng random)
+    /// <param name="level">The lowest feature level at which the query may run.</param>
+    public SearchQuery(Prng random, int level)
     {
+        _isCorrected = level >= FeatureLevel.V7;
         Schema = SearchSchema.All[random.Next(SearchSchema.All.Count)];
         (var text, _matches) = random.Chance(0.25) ? ("*", static _ => true) : DrawFilter(random, depth: 2);
         _hasContent = random.Chance(0.8);
@@ -25,6 +30,7 @@ internal sealed class SearchQuery
             case 0:
                 (_rowsMax, _rank) = (1 + random.Next(4), static document => document.Number ?? double.PositiveInfinity);
                 options = ["SORTBY", "number"];
+                _hasColumns = _isCorrected && !_hasContent;
                 break;
             case 1:
                 float[] point = [random.Next(8), random.Next(8)];
@@ -42,7 +48,8 @@ internal sealed class SearchQuery
         }
 
         Command = ["FT.SEARCH", Schema.Name, text, .. options, "LIMIT", "0", $"{_rowsMax}", "DIALECT", "2"];
-        if (!_hasContent) Command = [.. Command, "NOCONTENT"];
+        if (_hasColumns) Command = [.. Command, "RETURN", "3", "__key", "number", "number", "FORMAT", "STRING"];
+        else if (!_hasContent) Command = [.. Command, "NOCONTENT"];
     }
 
     public SearchSchema Schema { get; }
@@ -64,14 +71,15 @@ internal sealed class SearchQuery
     public int Check(RespValue reply, IReadOnlyDictionary<string, Document> documents, string instant)
     {
         var matches = documents.Where(one => _matches(one.Value) && (!IsNearest || one.Value.Vector is not null)).ToDictionary();
-        if (_isAggregation) return SearchAggregation.IsResultOf(reply, matches) ? matches.Count : throw Violation("groups");
+        if (_isAggregation) return SearchAggregation.IsResultOf(reply, matches, _isCorrected) ? matches.Count : throw Violation("groups");
         var ranks = matches.Values.Select(_rank).Order().Take(_rowsMax).ToList();
-        var rows = reply.Items.Skip(1).Chunk(_hasContent ? 2 : 1).ToList();
+        var rows = reply.Items.Skip(1).Chunk(_hasContent || _hasColumns ? 2 : 1).ToList();
         if (reply.IsError) throw Violation("error");
         if (reply.Items[0].Integer != (IsNearest ? ranks.Count : matches.Count) || rows.Count != ranks.Count) throw Violation("count");
         foreach (var (row, rank) in rows.Zip(ranks))
         {
             if (!matches.Remove(row[0].Text, out var document) || _rank(document) != rank) throw Violation("keys");
+            if (_hasColumns && $"{row[1]}" != ColumnsOf(row[0].Text, document)) throw Violation("columns");
             if (!_hasContent) continue;
             var fields = Document.FieldsOf(row[1]);
             if (IsNearest && !(fields.Remove(Distance, out var distance) && distance == $"{rank}")) throw Violation("distance");
@@ -87,6 +95,10 @@ internal sealed class SearchQuery
     }
 
     public override string ToString() => string.Join(' ', Command);
+
+    /// <summary>The field of SORTBY comes first, and only once.</summary>
+    private static string ColumnsOf(string key, Document document) =>
+        document.Number is { } number ? $"[number, {number}, __key, {key}]" : $"[__key, {key}]";
 
     private static string DrawWord(Prng random) => SearchSchema.Words[random.Next(SearchSchema.Words.Length)];
 

@@ -36,7 +36,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
 
     protected override void Send()
     {
-        _query = new SearchQuery(Random);
+        _query = new SearchQuery(Random, FeatureLevel.Current);
         (_fresh, _attempts) = (History.LastChange, 0);
         _queries++;
         Read();

@@ -63,9 +63,10 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
     protected override void Send()
     {
         var request = new OperationWriter();
+        var level = Server.Replica!.State.Level;
         _check = null;
         if (Random.Chance(0.7)) request.Add(_writes.Next());
-        else WriteAtomic(request, new SearchQuery(Random), isScript: Random.Chance(0.5), fails: Random.Chance(0.25));
+        else WriteAtomic(request, new SearchQuery(Random, level), isScript: Random.Chance(0.5), fails: Random.Chance(0.25));
         _request = request.Take();
         Submit();
     }

@@ -26,8 +26,10 @@ internal sealed class AggregateResult
 
     public long MemoryBytes => _rows.Length + ((long)sizeof(int) * _offsets.Length);
 
+    private bool IsExpanded { get; init; }
+
     /// <summary>Runs a pipeline to its end.</summary>
-    public static AggregateResult Of(IEnumerable<Value[]> rows, Columns columns, PipelineRun run)
+    public static AggregateResult Of(IEnumerable<Value[]> rows, Columns columns, PipelineRun run, bool isExpanded = false)
     {
         using var buffer = new ReplyWriter { IsResp3 = true };
         List<int> offsets = [0];
@@ -35,11 +37,11 @@ internal sealed class AggregateResult
         {
             var pairs = columns.PairsOf(row);
             if (!run.Budget.Allocate(RowBytes + (Copies * Value.SizeOf(pairs)))) break;
-            Write(buffer, pairs, isMap: true, run.Budget);
+            Write(buffer, pairs, isMap: true, isExpanded, run.Budget);
             offsets.Add(buffer.Length);
         }
 
-        return run.IsStopped ? new([], [0], 0) : new(buffer.Written.ToArray(), [.. offsets], run.Total);
+        return run.IsStopped ? new([], [0], 0) : new(buffer.Written.ToArray(), [.. offsets], run.Total) { IsExpanded = isExpanded };
     }
 
     /// <summary>Returns the end of a page that begins at a row. It has at least that row, if it exists.</summary>
@@ -55,7 +57,7 @@ internal sealed class AggregateResult
         var (start, count) = page.GetOffsetAndLength(Count);
         foreach (var isResp3 in reply.PerProtocol())
         {
-            if (isResp3) ResultEnvelope.BeginResp3(reply, count);
+            if (isResp3) ResultEnvelope.BeginResp3(reply, count, IsExpanded);
             else ResultEnvelope.BeginResp2(reply, _total, count);
             for (ReadOnlySpan<byte> rows = _rows.AsSpan(_offsets[start].._offsets[start + count]); !rows.IsEmpty;)
             {
@@ -83,16 +85,18 @@ internal sealed class AggregateResult
         reply.Array(0);
     }
 
-    private static void Write(ReplyWriter buffer, ReadOnlySpan<Value> values, bool isMap, WorkBudget budget)
+    private static void Write(ReplyWriter buffer, ReadOnlySpan<Value> values, bool isMap, bool isExpanded, WorkBudget budget)
     {
         if (isMap) buffer.Map(values.Length / 2);
         else buffer.Array(values.Length);
         foreach (ref readonly var value in values)
         {
             if (!budget.Visit(value.Kind == ValueKind.Number ? Evaluation.ConversionCost : 2)) return;
-            if (value.Shown is { } shown) buffer.Bulk(shown.AsSpan());
+            if (isExpanded && value.Shown is { } json) ExpandedValue.Write(buffer, json, budget);
+            else if (isExpanded && value.Kind == ValueKind.Number) ExpandedValue.Write(buffer, value.Number);
+            else if (value.Shown is { } shown) buffer.Bulk(shown.AsSpan());
             else if (value.IsNull) buffer.Null();
-            else if (value.Kind >= ValueKind.List) Write(buffer, value.Items, value.Kind == ValueKind.Map, budget);
+            else if (value.Kind >= ValueKind.List) Write(buffer, value.Items, value.Kind == ValueKind.Map, isExpanded, budget);
             else buffer.Bulk((value.Kind == ValueKind.Text ? value.Text : Value.Format(value.Number)).AsSpan());
         }
     }

@@ -9,7 +9,7 @@ internal sealed class FtAggregate() : IndexQuery(
     "FT.AGGREGATE index query [VERBATIM] [LOAD count field [field ...]] [APPLY expression AS name] [FILTER expression] "
         + "[GROUPBY count property [property ...] [REDUCE function count argument [argument ...] [AS name]]] "
         + "[SORTBY count property [ASC|DESC] [MAX num]] [LIMIT offset num] [WITHCURSOR [COUNT size] [MAXIDLE milliseconds]] "
-        + "[ADDSCORES] [SCORER scorer] [PARAMS count name value [name value ...]] [DIALECT dialect]",
+        + "[ADDSCORES] [SCORER scorer] [PARAMS count name value [name value ...]] [FORMAT STRING|EXPAND] [DIALECT dialect]",
     "Groups, sorts and transforms the documents that match a query.")
 {
     /// <summary>A reply in the log has the rows in both protocols.</summary>
@@ -20,12 +20,13 @@ internal sealed class FtAggregate() : IndexQuery(
         var handover = x.IsInLog ? null : x.Read.Handover;
         var options = new AggregateOptions(reader.Context);
         if (Parse(arguments, reader.Definition, options, reader.Budget, handover is not null, out var query) is { } error) return error;
+        if (ExpandedValue.Check(x, options.Query, reader.Definition) is { } badFormat) return badFormat;
 
         var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
         var (documents, pipeline, hits) = Find(reader, options, query, run);
         if (run.IsStopped) return run.Error;
         var rows = pipeline.Transform(documents.Read(reader, hits), isPaged: options.Cursor is not null);
-        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run), options, reader.Definition, run);
+        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run, options.Query.IsExpanded), options, reader.Definition, run);
     }
 
     /// <summary>No step may see a document before the nearest of all shards are known, so with KNN the shards run none.</summary>
@@ -48,13 +49,14 @@ internal sealed class FtAggregate() : IndexQuery(
         var options = new AggregateOptions(context);
         if (Parse(arguments, definition, options, budget, x.Read.Handover is not null, out var query) is { } error)
             return error;
+        if (ExpandedValue.Check(x, options.Query, definition) is { } badFormat) return badFormat;
 
         var run = new PipelineRun(budget, index.Index.Comparer, x.RandomSeed);
         var (documents, pipeline) = Plan(definition, options, query, scores: null, run);
         if (run.IsStopped) return run.Error;
         var merged = PartRows.Merge(parts, documents.Columns.Count, query, run);
         var rows = pipeline.Transform(merged, isPaged: options.Cursor is not null, areParts: query.Nearest is null);
-        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run), options, definition, run);
+        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run, options.Query.IsExpanded), options, definition, run);
     }
 
     private static string? Parse(
@@ -82,7 +84,7 @@ internal sealed class FtAggregate() : IndexQuery(
     private static (DocumentRows Documents, Pipeline Pipeline) Plan(
         IndexDefinition definition, AggregateOptions options, Query query, Scores? scores, PipelineRun run)
     {
-        var documents = new DocumentRows(definition, run, listsMatches: options.Query.Dialect >= 3);
+        var documents = new DocumentRows(definition, run, options.Query);
         foreach (var distances in query.Distances) documents.Add(distances.Name!, distances);
         if (options.AddsScores) documents.Add("__score"u8.ToArray(), scores);
         var pipeline = new Pipeline(documents, options.Query, run);

@@ -39,7 +39,7 @@ internal static class ReducerSyntax
     private static Func<Pipeline, Reducer>? ReadOfProperty(string function, byte[] name, ref ArgumentReader list) => function switch
     {
         "SUM" or "AVG" => pipeline => new SumReducer(pipeline.ColumnOf(name), isAverage: function == "AVG"),
-        "MIN" or "MAX" => pipeline => new ExtremeReducer(pipeline.ColumnOf(name), isMax: function == "MAX"),
+        "MIN" or "MAX" => pipeline => new ExtremeReducer(pipeline.ColumnOf(name), isMax: function == "MAX", pipeline.Features),
         "STDDEV" => pipeline => new DeviationReducer(pipeline.ColumnOf(name)),
         "TOLIST" => pipeline => new ListReducer(pipeline.ColumnOf(name)),
         "COUNT_DISTINCT" or "COUNT_DISTINCTISH" => pipeline => new DistinctCountReducer(pipeline.ColumnOf(name)),
