@@ -22,6 +22,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - run: sudo apt-get update && sudo apt-get install -y snowball-data
       - run: dotnet build
       - run: dotnet test --no-build --filter "FullyQualifiedName!~FullStoreTests"
 

@@ -80,6 +80,7 @@ internal sealed record Features
         ChargesTemporaryMemory = true,
         KeepsPackedFloats = true,
         HasCorrectedQueries = true,
+        HasExtendedDefinitions = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -227,6 +228,9 @@ internal sealed record Features
 
     /// <summary>Queries of derived state have the syntax, the order of ties and the replies of Redis 8.</summary>
     public bool HasCorrectedQueries { get; private init; }
+
+    /// <summary>Definitions of derived state may have a form that level 6 cannot decode, so shard 0 records each shard's level.</summary>
+    public bool HasExtendedDefinitions { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -8,6 +8,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
@@ -62,6 +63,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
+        if (LuceneStemmers.FindVersionProblem() is { } problem) throw new ConfigurationProblemException(problem);
         options = options.WithFreePorts();
 
         // An invalid list of servers is the better explanation of an unknown server id.

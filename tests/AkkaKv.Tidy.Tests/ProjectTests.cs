@@ -27,7 +27,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Core.RedisTypes"] = StateMachine,
         ["AkkaKv.Core.Json"] = StateMachine,
         ["AkkaKv.Core.Probabilistic"] = StateMachine,
-        ["AkkaKv.Core.Search"] = [.. StateMachine, "AkkaKv.Core.Json", "AkkaKv.Core.RedisTypes"],
+        ["AkkaKv.Core.Search"] = [.. StateMachine, "AkkaKv.Core.Json", "AkkaKv.Core.RedisTypes", "Lucene.Net.Analysis.Common"],
         ["AkkaKv.Core"] = [.. Core, "AkkaKv.Lua"],
         ["AkkaKv.Lua"] = [],
         ["AkkaKv.Resp"] = [],

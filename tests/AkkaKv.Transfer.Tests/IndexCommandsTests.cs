@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
@@ -33,6 +34,9 @@ public sealed class IndexCommandsTests
         ("GEO", Sorting),
         ("VECTOR FLAT 6 TYPE BFLOAT16 DIM 3 DISTANCE_METRIC IP", ["INDEXMISSING"]),
         ("VECTOR HNSW 14 TYPE UINT8 DIM 9 DISTANCE_METRIC COSINE M 4 EF_CONSTRUCTION 5 EF_RUNTIME 6 EPSILON 0.3", ["INDEXMISSING"]),
+        ("VECTOR SVS-VAMANA 12 TYPE FLOAT16 DIM 9 DISTANCE_METRIC L2 GRAPH_MAX_DEGREE 7 SEARCH_WINDOW_SIZE 6 EPSILON 0.3", []),
+        ("VECTOR SVS-VAMANA 10 TYPE FLOAT32 DIM 1 DISTANCE_METRIC IP COMPRESSION leanvec4x8 CONSTRUCTION_WINDOW_SIZE 5", []),
+        ("VECTOR SVS-VAMANA 12 TYPE FLOAT32 DIM 9 DISTANCE_METRIC IP COMPRESSION LeanVec8x8 REDUCE 3 TRAINING_THRESHOLD 2000", []),
     ];
 
     [Fact]
@@ -71,6 +75,27 @@ public sealed class IndexCommandsTests
             IndexCommands.Create(Arg.Of("i"), definition).Select(static command => string.Join(' ', command.Select(Arg.Text))));
     }
 
+    [Theory]
+    [InlineData("NO_COMPRESSION", "")]
+    [InlineData("GlobalSQ8 training_threshold 2000", " COMPRESSION LVQ8 TRAINING_THRESHOLD 2000")]
+    [InlineData("LeanVec4x8 training_threshold 2000 reduced_dim 3", " COMPRESSION LeanVec4x8 TRAINING_THRESHOLD 2000 REDUCE 3")]
+    public void Reported_Vamana_field_keeps_its_options(string compression, string options)
+    {
+        static RespValue Text(string text) => new(RespKind.BulkString, Arg.Of(text), 0, []);
+        static RespValue List(params RespValue[] items) => new(RespKind.Array, default, 0, items);
+        var field = "identifier v attribute v type VECTOR algorithm SVS-VAMANA data_type FLOAT32 dim 8 distance_metric L2 "
+            + $"graph_max_degree 40 construction_window_size 250 compression {compression}";
+        var info = List(
+            Text("index_options"), List(), Text("index_definition"), List(Text("key_type"), Text("HASH"), Text("prefixes"), List(Text(""))),
+            Text("attributes"), List(List([.. field.Split(' ').Select(Text)])));
+
+        var command = IndexCommands.Create(Arg.Of("i"), ReportedIndex.Read(Arg.Of("i"), info).Definition).Single();
+
+        Assert.EndsWith(
+            $"GRAPH_MAX_DEGREE 40 CONSTRUCTION_WINDOW_SIZE 250 SEARCH_WINDOW_SIZE 10 EPSILON 0.01{options}",
+            string.Join(' ', command.Select(Arg.Text)));
+    }
+
     /// <summary>Every field has a command of its own, so that it can have any name.</summary>
     private static IEnumerable<ReadOnlyMemory<byte>[]> RandomCommandsFor(Random random)
     {
@@ -94,8 +119,8 @@ public sealed class IndexCommandsTests
         {
             var reader = new ArgumentReader(new OwnedRequest("FT", command.AsSpan(1)).Arguments, first: definition is null ? 2 : 4);
             definition = definition is null
-                ? SchemaParser.ReadDefinition(ref reader, WorkBudget.Unlimited())
-                : SchemaParser.ReadFields(ref reader, WorkBudget.Unlimited(), definition);
+                ? SchemaParser.ReadDefinition(ref reader, WorkBudget.Unlimited(), Features.Current)
+                : SchemaParser.ReadFields(ref reader, WorkBudget.Unlimited(), Features.Current, definition);
             Assert.Null(reader.Error);
         }
 

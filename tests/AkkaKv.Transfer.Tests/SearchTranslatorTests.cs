@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer.Tests;
@@ -62,7 +63,7 @@ public sealed class SearchTranslatorTests : IDisposable
     private string Translate(string commands, string? targetProblem = null)
     {
         var warnings = new ImportWarnings(_warnings);
-        var translator = new CommandTranslator(warnings, new SearchTranslator(warnings, targetProblem));
+        var translator = new CommandTranslator(warnings, new SearchTranslator(warnings, targetProblem, Features.Current));
         var changes = commands.Split("; ").Select(static command => new SourceChange(0, Arg.Command(command.Split(' ')))).ToList();
         Assert.All(changes, static change => Assert.Null(CommandTranslator.FindProblem(change)));
         return string.Join("; ", changes.SelectMany(translator.Translate).Select(static one => string.Join(' ', one.Select(Arg.Text))));

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Sharding;
 /// and the current one, or everything if it no longer knows the former. The other shards send shard 0 the scripts that only they have,
 /// and send everything to a store that replaces it.
 /// </summary>
-internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
+internal sealed class DefinitionSender(AgentContext context, MoveLimits limits, LevelRecorder levels)
 {
     private const long Unknown = -1;
 
@@ -72,6 +72,9 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             {
                 yield return context.Call(other, Request<ShardVersion>(), out var call);
                 logged = call.HasSucceeded ? call.Reply!.Integer : Unknown;
+
+                // A new shard joins when it has a version. What is defined from then on should not have to assume a low level.
+                foreach (var wait in logged == 0 ? levels.Record(other) : []) yield return wait;
             }
             else
             {

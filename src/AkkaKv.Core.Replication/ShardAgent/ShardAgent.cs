@@ -15,6 +15,7 @@ internal sealed class ShardAgent : IDisposable
     private readonly AgentContext _context = new();
     private readonly List<Routine> _routines;
     private readonly DefinitionSender _definitions;
+    private readonly LevelRecorder _levels;
     private readonly SlotSender _sender;
 
     /// <summary>The number of shards for which routines have been started.</summary>
@@ -22,7 +23,8 @@ internal sealed class ShardAgent : IDisposable
 
     public ShardAgent(MoveLimits limits)
     {
-        _definitions = new DefinitionSender(_context, limits);
+        _levels = new LevelRecorder(_context);
+        _definitions = new DefinitionSender(_context, limits, _levels);
         _sender = new SlotSender(_context, limits);
         _routines =
         [
@@ -48,6 +50,7 @@ internal sealed class ShardAgent : IDisposable
             _routines.Add(new Routine(AnnounceTo(_shards)));
             _routines.Add(new Routine(new MoveOutcomes(_context).DeliverTo(_shards)));
             if (_context.Shard.Id == 0 || _shards == 0) _routines.Add(new Routine(_definitions.SendTo(_shards)));
+            if (_context.Shard.Id == 0) _routines.Add(new Routine(_levels.Follow(_shards)));
         }
 
         var wake = Instant.Never;

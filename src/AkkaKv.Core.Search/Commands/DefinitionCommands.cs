@@ -51,8 +51,12 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     }
 
     /// <summary>Stores a definition, and replies. Returns the error, or null.</summary>
-    protected static string? Define(ref Execution x, scoped ReadOnlySpan<byte> name, IndexDefinition definition, WorkBudget budget) =>
-        Encode(definition, budget, out var encoded) ?? (budget.IsExhausted ? null : Put(ref x, name, x.NewIndexEntry(encoded), budget));
+    protected static string? Define(ref Execution x, scoped ReadOnlySpan<byte> name, IndexDefinition definition, WorkBudget budget)
+    {
+        if (!definition.IsSupportedBy(x.Log.CommonFeatures)) return $"ERR {IndexDefinitions.NeedsUpgrade}";
+        if (Encode(definition, budget, out var encoded) is { } error) return error;
+        return budget.IsExhausted ? null : Put(ref x, name, x.NewIndexEntry(encoded), budget);
+    }
 
     /// <summary>Stores an entry, and replies. Returns the error, or null.</summary>
     protected static string? Put(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> entry, WorkBudget budget)
@@ -91,7 +95,8 @@ internal sealed class FtCreate() : DefinitionCommand(
         if (x.GetIndexes().Find(x[1]).IsFound) return "Index already exists";
         if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
         var reader = new ArgumentReader(x.Arguments, first: 2);
-        var definition = SchemaParser.ReadDefinition(ref reader, budget);
+        var rules = x.Log.CommonFeatures.HasExtendedDefinitions ? TextRules.Unicode : TextRules.Ascii;
+        var definition = SchemaParser.ReadDefinition(ref reader, budget, x.Features) with { Rules = rules };
         return reader.Error ?? Authorize(x, definition, budget) ?? Define(ref x, x[1], definition, budget);
     }
 }
@@ -109,7 +114,7 @@ internal sealed class FtAlter() : DefinitionCommand(
         var reader = new ArgumentReader(x.Arguments, first: 2);
         reader.TryTake("SKIPINITIALSCAN"u8);
         if (!reader.TryTake("SCHEMA"u8) || !reader.TryTake("ADD"u8)) return "ALTER must be followed by SCHEMA ADD";
-        definition = SchemaParser.ReadFields(ref reader, budget, definition);
+        definition = SchemaParser.ReadFields(ref reader, budget, x.Features, definition);
         return reader.Error ?? Define(ref x, name, definition, budget);
     }
 }

@@ -50,7 +50,7 @@ internal static class DefinitionReply
     private static void WriteField(ReplyWriter reply, IndexField field, bool isResp3)
     {
         var flags = Keywords<FieldOptions>.NamesIn(field.Options);
-        var members = 3 + (field.Vector is { } vector ? (vector.Algorithm == VectorAlgorithm.Hnsw ? 6 : 4) : field.HasTerms ? 1 : 0);
+        var members = 3 + (field.Vector is { } vector ? MembersOf(vector) : field.HasTerms ? 1 : 0);
         if (isResp3) reply.Map(members + 1);
         else reply.Array((2 * members) + flags.Count);
         WriteMember(reply, "identifier", field.Path.Text);
@@ -68,15 +68,35 @@ internal static class DefinitionReply
         else foreach (var flag in flags) reply.Bulk(flag.AsSpan());
     }
 
+    private static int MembersOf(VectorFormat vector) => vector switch
+    {
+        { Vamana.IsLeanVec: true } => 9,
+        { Vamana.IsCompressed: true } => 8,
+        { Vamana: not null } => 7,
+        { Algorithm: VectorAlgorithm.Hnsw } => 6,
+        _ => 4,
+    };
+
     private static void WriteVector(ReplyWriter reply, VectorFormat vector)
     {
-        WriteMember(reply, "algorithm", Keywords<VectorAlgorithm>.NameOf(vector.Algorithm));
+        if (vector.Vamana is not null) reply.Field("algorithm", VamanaOptions.AlgorithmName);
+        else WriteMember(reply, "algorithm", Keywords<VectorAlgorithm>.NameOf(vector.Algorithm));
         WriteMember(reply, "data_type", Keywords<ComponentType>.NameOf(vector.Type));
         reply.Field("dim", vector.Dimensions);
         WriteMember(reply, "distance_metric", Keywords<DistanceMetric>.NameOf(vector.Metric));
-        if (vector.Algorithm != VectorAlgorithm.Hnsw) return;
-        reply.Field("M", vector.Links);
-        reply.Field("ef_construction", vector.EfConstruction);
+        if (vector.Vamana is { } vamana)
+        {
+            reply.Field("graph_max_degree", vamana.MaxDegree);
+            reply.Field("construction_window_size", vector.EfConstruction);
+            reply.Field("compression", vamana.IsCompressed ? vamana.Compression.ToString() : "NO_COMPRESSION");
+            if (vamana.IsCompressed) reply.Field("training_threshold", vamana.TrainingThreshold);
+            if (vamana.IsLeanVec) reply.Field("reduced_dim", vamana.ReducedDimensions);
+        }
+        else if (vector.Algorithm == VectorAlgorithm.Hnsw)
+        {
+            reply.Field("M", vector.Links);
+            reply.Field("ef_construction", vector.EfConstruction);
+        }
     }
 
     private static void WriteMember(ReplyWriter reply, string name, ReadOnlySpan<byte> value)

@@ -11,7 +11,7 @@ internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the 
 {
     private const double Megabyte = 1024 * 1024;
 
-    /// <summary>The members besides the definition, the counts, the sizes and the counters.</summary>
+    /// <summary>The members besides the definition, the counts, the sizes, the counters and the warnings.</summary>
     private const int OtherMembers = 5;
 
     /// <summary>It reports the progress of a build instead of waiting for it.</summary>
@@ -49,9 +49,11 @@ internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the 
         ];
         var (definition, sizes) = (index.Index.Definition, SizesOf(figures));
         var counters = new CountersReply(context);
+        var warnings = new WarningsReply(definition, context.Features);
+        var members = DefinitionReply.MembersOf(definition) + counts.Length + sizes.Length + OtherMembers;
         foreach (var isResp3 in reply.PerProtocol())
         {
-            reply.Map(DefinitionReply.MembersOf(definition) + counts.Length + sizes.Length + OtherMembers + counters.Members);
+            reply.Map(members + counters.Members + warnings.Members);
             DefinitionReply.Write(reply, index.Name, definition, isResp3);
             foreach (var (name, count) in counts) reply.Field(name, count);
             foreach (var (name, size) in sizes) WriteFigure(reply, name, size);
@@ -63,6 +65,7 @@ internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the 
             WriteFigure(reply, "total_index_memory_sz_mb", figures[Figure.MemoryBytes] / Megabyte);
             WriteFailures(reply, figures);
             counters.WriteRest(reply);
+            warnings.Write(reply);
         }
     }
 

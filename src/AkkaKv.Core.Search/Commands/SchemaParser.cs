@@ -12,7 +12,7 @@ internal static class SchemaParser
     public const int BytesMax = 256 * 1024;
 
     /// <summary>The largest WEIGHT or EPSILON.</summary>
-    private const double FactorMax = 1e12;
+    public const double FactorMax = 1e12;
 
     /// <summary>The languages that Redis accepts, without Chinese, which needs a dictionary to find its words.</summary>
     private static readonly string[] Languages =
@@ -25,7 +25,7 @@ internal static class SchemaParser
     private static readonly string[] PhoneticMatchers = ["dm:en", "dm:fr", "dm:pt", "dm:es"];
 
     /// <summary>Reads what follows the name of the index.</summary>
-    public static IndexDefinition ReadDefinition(ref ArgumentReader reader, WorkBudget budget)
+    public static IndexDefinition ReadDefinition(ref ArgumentReader reader, WorkBudget budget, Features features)
     {
         var definition = new IndexDefinition();
         byte[]? language = null, score = null, payload = null;
@@ -37,7 +37,7 @@ internal static class SchemaParser
             else definition = ReadOption(ref reader, definition);
         }
 
-        return ReadFields(ref reader, budget, definition with
+        return ReadFields(ref reader, budget, features, definition with
         {
             LanguageField = language is null ? null : PathOf(ref reader, language, definition.KeyType, budget),
             ScoreField = score is null ? null : PathOf(ref reader, score, definition.KeyType, budget),
@@ -46,14 +46,14 @@ internal static class SchemaParser
     }
 
     /// <summary>Returns a definition with the fields in the remaining arguments added.</summary>
-    public static IndexDefinition ReadFields(ref ArgumentReader reader, WorkBudget budget, IndexDefinition definition)
+    public static IndexDefinition ReadFields(ref ArgumentReader reader, WorkBudget budget, Features features, IndexDefinition definition)
     {
         List<IndexField> fields = [.. definition.Fields];
         definition = definition with { Fields = fields };
         if (reader.Left == 0) reader.Fail("Fields arguments are missing");
         while (reader.Left > 0 && budget.Visit(fields.Count))
         {
-            var field = ReadField(ref reader, fields.Count, definition.KeyType, budget);
+            var field = ReadField(ref reader, fields.Count, definition.KeyType, budget, features);
             if (definition.FindField(field.Name) is not null) reader.Fail($"Duplicate field in schema - {Errors.Quote(field.Name)}");
             if (fields.Count == IndexDefinition.FieldsMax) reader.Fail($"Schema is limited to {IndexDefinition.FieldsMax} fields");
             fields.Add(field);
@@ -112,7 +112,7 @@ internal static class SchemaParser
         return list;
     }
 
-    private static IndexField ReadField(ref ArgumentReader reader, int ordinal, ItemType keyType, WorkBudget budget)
+    private static IndexField ReadField(ref ArgumentReader reader, int ordinal, ItemType keyType, WorkBudget budget, Features features)
     {
         var path = PathOf(ref reader, reader.Take(), keyType, budget);
         var name = reader.TryTake("AS"u8) ? reader.Take().ToArray() : path.Text;
@@ -122,7 +122,7 @@ internal static class SchemaParser
         var field = new IndexField(ordinal, path, name, kind ?? FieldKind.Text)
         {
             Separator = (byte)(kind == FieldKind.Tag && keyType == ItemType.Hash ? ',' : 0),
-            Vector = kind == FieldKind.Vector ? ReadVectorFormat(ref reader) : null,
+            Vector = kind == FieldKind.Vector ? VectorFieldParser.Read(ref reader, features) : null,
         };
         while (TryReadOption(ref reader, field) is { } changed) field = changed;
 
@@ -162,46 +162,6 @@ internal static class SchemaParser
         var matcher = Errors.Quote(reader.Take());
         if (!PhoneticMatchers.Contains(matcher)) reader.Reject($"expected one of {string.Join(", ", PhoneticMatchers)}");
         return field with { Phonetic = matcher };
-    }
-
-    private static VectorFormat ReadVectorFormat(ref ArgumentReader reader)
-    {
-        if (reader.TryTake("SVS-VAMANA"u8)) reader.RejectFeature();
-        var format = new VectorFormat(reader.Take<VectorAlgorithm>(), default, 0, default);
-        var options = new ArgumentReader(reader.TakeList(), first: 0);
-        var hasType = false;
-        var hasMetric = false;
-        var isGraph = format.Algorithm == VectorAlgorithm.Hnsw;
-        while (options.Left > 0)
-        {
-            if (options.TryTake("TYPE"u8))
-                (format, hasType) = (format with { Type = options.Take<ComponentType>() }, true);
-            else if (options.TryTake("DISTANCE_METRIC"u8))
-                (format, hasMetric) = (format with { Metric = options.Take<DistanceMetric>() }, true);
-            else if (options.TryTake("DIM"u8))
-                format = format with { Dimensions = (int)options.TakeInteger(1, VectorFormat.DimensionsMax) };
-            else if (options.TryTake("INITIAL_CAP"u8) || options.TryTake("BLOCK_SIZE"u8))
-                options.TakeInteger(0, long.MaxValue);
-            else if (isGraph)
-                format = ReadGraphOption(ref options, format);
-            else
-                options.RejectNext();
-        }
-
-        reader.Fail(options.Error);
-        if ((!hasType ? "TYPE" : format.Dimensions == 0 ? "DIM" : !hasMetric ? "DISTANCE_METRIC" : null) is { } missing)
-            reader.Fail($"Missing mandatory parameter: cannot create a vector index without specifying {missing} argument");
-        return format;
-    }
-
-    private static VectorFormat ReadGraphOption(ref ArgumentReader options, VectorFormat format)
-    {
-        if (options.TryTake("M"u8)) return format with { Links = (int)options.TakeInteger(2, VectorFormat.LinksMax) };
-        if (options.TryTake("EF_CONSTRUCTION"u8)) return format with { EfConstruction = (int)options.TakeInteger(1, int.MaxValue) };
-        if (options.TryTake("EF_RUNTIME"u8)) return format with { EfRuntime = (int)options.TakeInteger(1, int.MaxValue) };
-        if (options.TryTake("EPSILON"u8)) return format with { Epsilon = options.TakeNumber(0, FactorMax) };
-        options.RejectNext();
-        return format;
     }
 
     private enum KeyType

@@ -27,6 +27,9 @@ internal enum IndexTree
 
     /// <summary>The <see cref="PostingLists"/> of the documents that lack a field, see <see cref="IndexContent.TermOf"/>.</summary>
     Missing,
+
+    /// <summary>The <see cref="PostingLists"/> of the <see cref="Search.ForeignForms"/>.</summary>
+    ForeignForms,
 }
 
 /// <summary>
@@ -38,7 +41,7 @@ internal sealed class IndexContent(IndexDefinition definition)
     public const int NumberKeyBytes = sizeof(ulong) + DocumentId.Bytes;
 
     /// <summary>The number of the first field's tree.</summary>
-    private const int FirstField = (int)IndexTree.Missing + 1;
+    private const int FirstField = (int)IndexTree.ForeignForms + 1;
 
     /// <summary>A block of postings repeats their term. It has between half and one and a half times this many.</summary>
     private const int PostingsPerTerm = 32;

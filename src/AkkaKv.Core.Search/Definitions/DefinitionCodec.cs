@@ -8,11 +8,8 @@ namespace AkkaKv.Core.Search;
 /// <summary>The stored form of an <see cref="IndexDefinition"/>: varints, and strings with their lengths.</summary>
 internal ref struct DefinitionCodec
 {
-    /// <summary>
-    /// Stands for the layout, and for the rules that turn text into terms: the tokenizer, the case tables and the stemmer. A release that
-    /// changes those must keep the old ones for the definitions that have this version.
-    /// </summary>
-    private const int Version = 1;
+    /// <summary>Is stored instead of the <see cref="VectorAlgorithm"/> if the field has <see cref="VamanaOptions"/>.</summary>
+    private const int VamanaCode = 2;
 
     // A definition is decoded wherever it is needed, and is charged by its length. A counted repetition in a regular expression can be
     // thousands of times as large as its text, so the paths share a budget: this much for each byte, and for some more bytes.
@@ -27,7 +24,7 @@ internal ref struct DefinitionCodec
     public static byte[] Encode(IndexDefinition definition)
     {
         var output = new ArrayBufferWriter<byte>();
-        output.WriteVarint(Version);
+        output.WriteVarint((long)definition.Rules);
         output.WriteVarint(definition.KeyType == ItemType.Json ? 1 : 0);
         Write(output, definition.Prefixes);
         Write(output, definition.FilterText is null ? [] : [definition.FilterText]);
@@ -48,10 +45,12 @@ internal ref struct DefinitionCodec
     {
         var length = (long)bytes.Length + FreeBytes;
         var codec = new DefinitionCodec { _rest = bytes, _budget = new WorkBudget(ElementsPerByte * length, MemoryPerByte * length) };
-        if (codec.TakeNumber(int.MaxValue) != Version) return null;
+        var rules = (TextRules)codec.TakeNumber(int.MaxValue);
+        if (!Enum.IsDefined(rules)) return null;
         var keyType = codec.TakeNumber(1) == 1 ? ItemType.Json : ItemType.Hash;
         var definition = new IndexDefinition
         {
+            Rules = rules,
             KeyType = keyType,
             Prefixes = codec.TakeList(),
             FilterText = codec.TakeNumber(1) == 0 ? null : codec.TakeBytes(),
@@ -97,11 +96,16 @@ internal ref struct DefinitionCodec
         if (field.Vector is not { } vector) return;
         ReadOnlySpan<int> numbers =
         [
-            (int)vector.Algorithm, (int)vector.Type, vector.Dimensions, (int)vector.Metric, vector.Links, vector.EfConstruction,
-            vector.EfRuntime,
+            vector.Vamana is null ? (int)vector.Algorithm : VamanaCode, (int)vector.Type, vector.Dimensions, (int)vector.Metric,
+            vector.Links, vector.EfConstruction, vector.EfRuntime,
         ];
         foreach (var number in numbers) output.WriteVarint(number);
         output.WriteVarint(BitConverter.DoubleToInt64Bits(vector.Epsilon));
+        if (vector.Vamana is not { } vamana) return;
+        output.WriteVarint(vamana.MaxDegree);
+        output.WriteVarint((long)vamana.Compression);
+        output.WriteVarint(vamana.TrainingThreshold);
+        output.WriteVarint(vamana.ReducedDimensions);
     }
 
     private List<IndexField> TakeFields(ItemType keyType)
@@ -125,18 +129,28 @@ internal ref struct DefinitionCodec
 
     private VectorFormat TakeVectorFormat()
     {
+        var code = TakeNumber(VamanaCode);
         var format = new VectorFormat(
-            (VectorAlgorithm)TakeNumber((int)VectorAlgorithm.Hnsw), (ComponentType)TakeNumber((int)ComponentType.UInt8),
+            code == VamanaCode ? VectorAlgorithm.Hnsw : (VectorAlgorithm)code, (ComponentType)TakeNumber((int)ComponentType.UInt8),
             TakeNumber(VectorFormat.DimensionsMax), (DistanceMetric)TakeNumber((int)DistanceMetric.Cosine))
         {
             Links = TakeNumber(int.MaxValue),
             EfConstruction = TakeNumber(int.MaxValue),
             EfRuntime = TakeNumber(int.MaxValue),
             Epsilon = TakeDouble(),
+            Vamana = code == VamanaCode ? TakeVamanaOptions() : null,
         };
         _isMalformed |= format.Dimensions == 0;
         return format;
     }
+
+    private VamanaOptions TakeVamanaOptions() => new()
+    {
+        MaxDegree = TakeNumber(int.MaxValue),
+        Compression = (VectorCompression)TakeNumber((int)VectorCompression.LeanVec8x8),
+        TrainingThreshold = TakeNumber(int.MaxValue),
+        ReducedDimensions = TakeNumber(int.MaxValue),
+    };
 
     private DocumentPath? TakeOptionalPath(ItemType keyType) => TakeNumber(1) == 0 ? null : PathOf(TakeBytes(), keyType);
 

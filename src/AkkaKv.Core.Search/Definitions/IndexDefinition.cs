@@ -43,6 +43,8 @@ internal sealed record IndexDefinition
 
     public IndexOptions Options { get; init; }
 
+    public TextRules Rules { get; init; } = TextRules.Unicode;
+
     /// <summary>The language of the text, in lower case.</summary>
     public string Language { get; init; } = English;
 
@@ -60,6 +62,16 @@ internal sealed record IndexDefinition
     /// <summary>The fields, each at its <see cref="IndexField.Ordinal"/>.</summary>
     public IReadOnlyList<IndexField> Fields { get; init; } = [];
 
+    /// <summary>The stemmer for the words of all documents; null if there is none.</summary>
+    public Stemmer? Stemmer => Rules == TextRules.Ascii && LanguageField is not null ? Stemmer.English : Stemmer.Of(Language, Rules);
+
+    /// <summary>True if a document is also stemmed in the language that its <see cref="LanguageField"/> names.</summary>
+    public bool HasDocumentLanguages => Rules != TextRules.Ascii && LanguageField is not null;
+
+    /// <summary>Returns false if a store with these features may have servers that cannot decode the definition.</summary>
+    public bool IsSupportedBy(Features features) =>
+        features.HasExtendedDefinitions || (Rules == TextRules.Ascii && Fields.All(static field => field.Vector?.Vamana is null));
+
     public IndexField? FindField(ReadOnlySpan<byte> name)
     {
         for (var i = 0; i < Fields.Count; i++)
@@ -67,9 +79,9 @@ internal sealed record IndexDefinition
         return null;
     }
 
-    /// <summary>Returns true if a word also matches its other forms in a field. There is a stemmer for English only.</summary>
+    /// <summary>Returns true if a word also matches its other forms in a field.</summary>
     public bool Stems(IndexField field) =>
-        field.Kind == FieldKind.Text && !field.Is(FieldOptions.NoStem) && (Language == English || LanguageField is not null);
+        field.Kind == FieldKind.Text && !field.Is(FieldOptions.NoStem) && (HasDocumentLanguages || Stemmer is not null);
 
     /// <summary>Returns the prefixes that do not begin with another one, so that a key has at most one of them.</summary>
     public List<byte[]> DisjointPrefixes()

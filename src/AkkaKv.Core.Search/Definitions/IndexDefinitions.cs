@@ -10,15 +10,17 @@ namespace AkkaKv.Core.Search;
 /// <summary>What flushes, restores and the definitions from shard 0 do to the <see cref="IndexTable"/>.</summary>
 internal sealed class IndexDefinitions : IDerivedDefinitions
 {
+    public const string NeedsUpgrade = "the index needs feature level 7 in every shard; upgrade all servers first";
+
     public SystemTable Table => IndexTable.Table;
 
     public string Noun => "search indexes";
 
-    public bool IsValid(ReadOnlySpan<byte> value) => new IndexEntry(value).IsValid;
+    public bool IsValid(ReadOnlySpan<byte> value) => new IndexEntry(value).IsValidAt(Features.Current);
 
-    public bool Accepts(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+    public bool Accepts(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, Features features) =>
         name.Length <= IndexTable.NameBytesMax && value.Length <= 2 * SchemaParser.BytesMax
-        && new IndexEntry(value) is { IsValid: true, Content.Length: <= SchemaParser.BytesMax };
+        && new IndexEntry(value) is var entry && entry.IsValidAt(features) && entry.Content.Length <= SchemaParser.BytesMax;
 
     public byte[] ToShared(ReadOnlySpan<byte> value) => new IndexEntry(value).Shared;
 
@@ -35,7 +37,9 @@ internal sealed class IndexDefinitions : IDerivedDefinitions
 
     public string? Stage(ref Execution staged, scoped ReadOnlySpan<byte> body)
     {
-        if (!Varint.TryReadBytes(ref body, out var name) || !Accepts(name, body)) return "an index definition is malformed";
+        if (!Varint.TryReadBytes(ref body, out var name) || !Accepts(name, body, staged.Features))
+            return "an index definition is malformed";
+        if (!Accepts(name, body, staged.Log.CommonFeatures)) return NeedsUpgrade;
         staged.Budget.ChargeElements(body.Length);
         var table = staged.GetIndexes().Put(name, new IndexEntry(body).Shared);
         if (table.Count > IndexTable.EntriesMax) return $"a store can have {IndexTable.EntriesMax} indexes and aliases";

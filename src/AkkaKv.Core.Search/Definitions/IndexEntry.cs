@@ -31,8 +31,6 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
 
     public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];
 
-    public bool IsValid => _bytes.Length >= HeaderBytes && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content) is not null));
-
     /// <summary>The entry without the numbers, which belong to one log.</summary>
     public byte[] Shared => IsAlias ? OfAlias(Content) : OfIndex(Content, LogIndex.Zero, NoCeiling);
 
@@ -45,6 +43,9 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(CeilingAt), ceiling);
         return entry;
     }
+
+    public bool IsValidAt(Features features) => _bytes.Length >= HeaderBytes
+        && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content)?.IsSupportedBy(features) == true));
 
     /// <summary>Returns true if two entries differ at most in their numbers.</summary>
     public bool DefinesSame(IndexEntry other) => IsAlias == other.IsAlias && Content.SequenceEqual(other.Content);

@@ -118,13 +118,14 @@ internal sealed class QueryExplainer(IndexDefinition definition, WorkBudget budg
         var scope = word.Fields.Count == _textFields ? ""
             : $"@{string.Join('|', word.Fields.Select(static field => TextOf(field.Name)).DefaultIfEmpty("NULL"))}:";
         var text = TextOf(word.Pattern);
-        if (word.Pattern is not { IsStemmed: true, Text.Length: <= EnglishStemmer.WordBytesMax } || !word.Fields.Any(definition.Stems))
+        if (word.Pattern is not { Stemmer: { } stemmer, Text.Length: <= Stemmer.WordBytesMax } || !word.Fields.Any(definition.Stems))
         {
             AddLine(scope + text + attributes);
             return;
         }
 
-        var stem = TextOf(EnglishStemmer.StemOf(word.Pattern.Text, stackalloc byte[EnglishStemmer.WordBytesMax]));
+        if (!budget.Visit(stemmer.ExtraCost)) return;
+        var stem = TextOf(stemmer.StemOf(word.Pattern.Text, stackalloc byte[Stemmer.BufferBytes]));
         List<string> forms = [text, $"+{stem}(expanded)"];
         if (stem != text) forms.Add($"{stem}(expanded)");
         AddBlock($"{scope}UNION ", forms, form => AddLine(scope + form), attributes);

@@ -142,7 +142,7 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
 
     /// <summary>Returns true if a field has changed so much that comparing its versions must wait for a higher limit.</summary>
     private bool ExceedsLimit(IndexField field) =>
-        Limit.Work < DocumentValues.WorkMax && IndexingWeight.WorstOfChange(field, Before, After) > Limit.Work;
+        Limit.Work < DocumentValues.WorkMax && IndexingWeight.WorstOfChange(Definition, field, Before, After) > Limit.Work;
 
     private void Block(ref long work) => (Limit.IsBlocking, work) = (true, Math.Min(work, 0));
 
@@ -198,7 +198,7 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
             : 1;
         var before = Before.Of(field);
         var after = After.Of(field);
-        if (field.Is(FieldOptions.NoIndex) || before.SequenceEqual(after)) return work;
+        if (field.Is(FieldOptions.NoIndex) || Before.HasSame(field, After)) return work;
         if (field.Kind == FieldKind.Vector)
         {
             var id = DocumentId.Append(stackalloc byte[DocumentId.Bytes], _id);
@@ -231,9 +231,25 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
     {
         var (before, after) = Changes.CountsAt(change);
         if (field.Kind != FieldKind.Text) (before, after) = (Math.Min(before, 1), Math.Min(after, 1));
-        return before == after ? 1
+        var work = before == after ? 1
             : field.HasTerms ? writer.Set(IndexContent.TreeOf(field), Changes.TermAt(change), new Posting(_id, after))
             : SetNumber(IndexContent.TreeOf(field), IndexContent.NumberIn(Changes.TermAt(change)), isPresent: after > 0);
+        return Definition.HasDocumentLanguages && Definition.Stems(field) ? work + UpdateForeignForm(field, change) : work;
+    }
+
+    private long UpdateForeignForm(IndexField field, int change)
+    {
+        var (before, after) = Changes.CountsAt(change);
+        var old = before > 0 ? Before.ForeignStemmer : null;
+        var next = after > 0 ? After.ForeignStemmer : null;
+        if (old == next && before == after) return 0;
+        var word = Changes.TermAt(change);
+        long work = (old?.ExtraCost ?? 0) + (next?.ExtraCost ?? 0);
+        if (old != next && ForeignForms.TermOf(Definition, field, old, word) is { } removed)
+            work += writer.Set(IndexTree.ForeignForms, removed, new Posting(_id, Frequency: 0));
+        if (ForeignForms.TermOf(Definition, field, next, word) is { } added)
+            work += writer.Set(IndexTree.ForeignForms, added, new Posting(_id, after));
+        return work;
     }
 
     private long SetNumber(IndexTree tree, ulong number, bool isPresent)

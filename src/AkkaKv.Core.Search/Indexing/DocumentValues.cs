@@ -40,6 +40,9 @@ internal sealed class DocumentValues
     /// <summary>The number in the index's SCORE_FIELD; the index's own score if the document has none.</summary>
     public double Score { get; private set; }
 
+    /// <summary>The stemmer that the document's LANGUAGE_FIELD names; null if there is none, or it is that of the index.</summary>
+    public Stemmer? ForeignStemmer { get; private set; }
+
     public long MemoryBytes => _values.Capacity + ((long)sizeof(long) * _fields.Capacity);
 
     /// <summary>
@@ -53,10 +56,15 @@ internal sealed class DocumentValues
     /// <summary>Returns true if there is a document, and it lacks the field.</summary>
     public bool IsMissing(IndexField field) => _fields.Count > 0 && !_fields[field.Ordinal].IsPresent;
 
+    /// <summary>Returns true if another version of the document gives a field the same entries in the index.</summary>
+    public bool HasSame(IndexField field, DocumentValues other) =>
+        Of(field).SequenceEqual(other.Of(field)) && (field.Kind != FieldKind.Text || ForeignStemmer == other.ForeignStemmer);
+
     /// <summary>Forgets the document. No field has values then.</summary>
     public void Clear()
     {
         _fields.Clear();
+        ForeignStemmer = null;
         (Work, IsCutShort) = (0, false);
         if (_values.Capacity > RetainedBytesMax) _values = new ArrayBufferWriter<byte>();
         else _values.ResetWrittenCount();
@@ -72,6 +80,7 @@ internal sealed class DocumentValues
             : IsFilteredOut ? null
             : AddFields(definition, document, static field => !field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable), budget);
         Score = ScoreOf(definition, document, budget);
+        ForeignStemmer = ForeignStemmerOf(definition, document, budget);
         End(problem, budget);
         IsCutShort = budget is { IsExhausted: true, ElementsLeft: 0 } && workMax < WorkMax;
         return problem;
@@ -114,15 +123,25 @@ internal sealed class DocumentValues
         Work = work;
     }
 
-    private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget)
-    {
-        if (definition.ScoreField is not { } path) return definition.Score;
-        var step = budget.NewStep(path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax);
-        var isFound = DocumentParts.TryGet(document, path, listsMatches: false, step, out var text);
-        return budget.Absorb(step) && isFound && !step.IsExhausted
-            && FloatText.TryParse(text.GetValueOrDefault().Span, budget, out var score) && double.IsFinite(score)
+    private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget) =>
+        definition.ScoreField is { } path && TryGetText(document, path, budget, out var text)
+        && FloatText.TryParse(text, budget, out var score) && double.IsFinite(score)
             ? score
             : definition.Score;
+
+    private static Stemmer? ForeignStemmerOf(IndexDefinition definition, CollectionItem document, WorkBudget budget)
+    {
+        if (!definition.HasDocumentLanguages || !TryGetText(document, definition.LanguageField!, budget, out var language)) return null;
+        var stemmer = Stemmer.Of(language, definition.Rules);
+        return stemmer == definition.Stemmer ? null : stemmer;
+    }
+
+    private static bool TryGetText(CollectionItem document, DocumentPath path, WorkBudget budget, out ReadOnlySpan<byte> text)
+    {
+        var step = budget.NewStep(path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax);
+        var isFound = DocumentParts.TryGet(document, path, listsMatches: false, step, out var part);
+        text = part.GetValueOrDefault().Span;
+        return budget.Absorb(step) && isFound && !step.IsExhausted;
     }
 
     /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>

@@ -25,7 +25,7 @@ internal static class FieldTerms
     private static void CountWords(IndexDefinition definition, IndexField field, ReadOnlySpan<byte> text, TermChanges changes, bool isAfter)
     {
         if (text.IsEmpty && field.Is(FieldOptions.IndexEmpty)) changes.Add([], isAfter);
-        foreach (var word in new Words(text))
+        foreach (var word in new Words(text, definition.Rules))
         {
             if (changes.HasOverflowed) return;
             if (!definition.StopWords.Contains(word)) changes.Add(word, isAfter);

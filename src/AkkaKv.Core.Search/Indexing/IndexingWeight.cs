@@ -33,7 +33,9 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
 
     /// <summary>In JSON, a field of numbers or points can have as many entries as one of words.</summary>
     private readonly int _factor =
-        definition.Fields.Any(static field => field.HasTerms || field is { Path.Json: not null, Vector: null }) ? TextFactor : 1;
+        definition.Fields.Any(static field => field.HasTerms || field is { Path.Json: not null, Vector: null })
+            ? TextFactor * definition.Fields.Max(field => StemmingFactorOf(definition, field))
+            : 1;
 
     private long ReadingMax => _documentBytes + (DocumentValues.WorkMax / IndexReader.IndexingCost);
 
@@ -54,18 +56,28 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     public static long WorstOfChange(IndexDefinition definition, DocumentValues before, DocumentValues after)
     {
         var weight = 0L;
-        for (var i = 0; i < definition.Fields.Count; i++) weight += WorstOfChange(definition.Fields[i], before, after);
+        for (var i = 0; i < definition.Fields.Count; i++) weight += WorstOfChange(definition, definition.Fields[i], before, after);
         return weight;
     }
 
     /// <summary>The same for one field.</summary>
-    public static long WorstOfChange(IndexField field, DocumentValues before, DocumentValues after) =>
-        before.Of(field).SequenceEqual(after.Of(field))
-            ? 0
-            : (long)(before.Of(field).Length + after.Of(field).Length) * (field.Kind == FieldKind.Vector ? 1 : TextFactor);
+    public static long WorstOfChange(IndexDefinition definition, IndexField field, DocumentValues before, DocumentValues after)
+    {
+        if (before.HasSame(field, after)) return 0;
+        var factor = field.Kind == FieldKind.Vector ? 1 : TextFactor * StemmingFactorOf(definition, field);
+        return (long)(before.Of(field).Length + after.Of(field).Length) * factor;
+    }
 
-    private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) =>
-        definition.Fields.Select(static field => field.Path).Concat(definition.ScoreField is { } score ? [score] : []);
+    /// <summary>A stem outside English costs about one more write. One of the <see cref="ForeignForms"/> needs two, and a write.</summary>
+    private static int StemmingFactorOf(IndexDefinition definition, IndexField field) =>
+        !definition.Stems(field) ? 1
+        : definition.HasDocumentLanguages ? 4
+        : definition.Stemmer == Stemmer.English ? 1
+        : 2;
+
+    private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) => definition.Fields.Select(static field => field.Path)
+        .Concat(definition.ScoreField is { } score ? [score] : [])
+        .Concat(definition.HasDocumentLanguages ? [definition.LanguageField!] : []);
 
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;

@@ -14,6 +14,11 @@ internal static class Attributes
     /// <summary>The last three have no effect.</summary>
     public static readonly string[] OfNearest = [DistanceName, "ef_runtime", "hybrid_policy", "batch_size", "shard_k_ratio", "weight"];
 
+    /// <summary>Any vector clause has these too, from feature level 7. The last two have no effect.</summary>
+    private static readonly string[] OfVamana = ["search_window_size", "search_buffer_capacity", "use_search_history"];
+
+    private static readonly string[] HistoryModes = ["ON", "OFF", "AUTO"];
+
     /// <summary>Returns true if attributes are next. The reader is a copy, so nothing is taken.</summary>
     public static bool Follow(QueryReader reader) => reader.TryTake("=>"u8) && reader.Peek() == '{';
 
@@ -67,12 +72,15 @@ internal static class Attributes
         {
             var number = FloatText.TryParse(value, out var parsed) && double.IsFinite(parsed) ? parsed : double.NaN;
             var isExact = Ascii.EqualsIgnoreCase(value, "ADHOC_BF"u8);
-            if (name == "ef_runtime" && !(number >= 1 && double.IsInteger(number))) return "EF_RUNTIME must be an integer of at least 1";
+            if (name is "ef_runtime" or "search_window_size" or "search_buffer_capacity" && !(number >= 1 && double.IsInteger(number)))
+                return $"{name.ToUpperInvariant()} must be an integer of at least 1";
+            if (name == "use_search_history" && !HistoryModes.Any(mode => Ascii.EqualsIgnoreCase(value, mode)))
+                return "USE_SEARCH_HISTORY must be ON, OFF or AUTO";
             if (name == "epsilon" && !(number >= 0)) return "$epsilon must be a number of at least 0";
             if (name == "hybrid_policy" && !isExact && !Ascii.EqualsIgnoreCase(value, "BATCHES"u8))
                 return "HYBRID_POLICY must be BATCHES or ADHOC_BF";
 
-            if (name == "ef_runtime") distances?.Breadth = (int)number;
+            if (name is "ef_runtime" or "search_window_size") distances?.Breadth = (int)number;
             if (name == "epsilon") distances?.Epsilon = number;
             if (name == "hybrid_policy") distances?.IsExact = isExact;
         }
@@ -85,6 +93,7 @@ internal static class Attributes
     {
         var start = reader.At;
         var word = reader.TakeWord("the name of an attribute");
+        if (reader.Features.HasCorrectedQueries && allowed.Contains(DistanceName)) allowed = [.. allowed, .. OfVamana];
         foreach (var name in allowed)
             if (Ascii.EqualsIgnoreCase(word, name)) return name;
         reader.FailAt(start, $"Invalid attribute {Errors.Quote(word)}", $"expected one of {string.Join(", ", allowed)}");

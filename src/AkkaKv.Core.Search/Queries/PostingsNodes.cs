@@ -42,9 +42,11 @@ internal abstract class PostingsNode : QueryNode
     }
 
     /// <summary>Adds the lists of the terms of a field that match a pattern.</summary>
-    protected void Add(IndexReader reader, IndexField field, TermPattern pattern)
+    protected void Add(IndexReader reader, IndexField field, TermPattern pattern) => Add(reader, field, reader.Content[field], pattern);
+
+    protected void Add(IndexReader reader, IndexField field, Tree lists, TermPattern pattern)
     {
-        var (lists, budget) = (reader.Content[field], reader.Budget);
+        var budget = reader.Budget;
         if (pattern.Kind == PatternKind.Exact) Add(reader, field, lists, pattern.Text);
         if (pattern.Kind == PatternKind.Exact || !budget.Visit(IndexReader.SeekCost) || !budget.Scan(pattern.Text.Length)) return;
         var isFuzzy = pattern.Kind == PatternKind.Fuzzy && budget.Visit(pattern.Text.Length);
@@ -99,13 +101,13 @@ internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pat
 
     public override void AddWords(QueryWords words, int part)
     {
-        foreach (var list in Lists) words.Add(list.Field, list.Term, part);
+        foreach (var list in Lists) words.Add(list.Field, list.Word, part);
     }
 
     /// <summary>The other forms and the expansions count as one common word, so that a rare misspelling does not come first.</summary>
     protected override void ScoreParts(Scores scores, List<long> ids, ScoreWeight weight)
     {
-        var isOwn = Lists.ToLookup(list => list.Term.AsSpan().SequenceEqual(pattern.Text));
+        var isOwn = Lists.ToLookup(list => list.Word.AsSpan().SequenceEqual(pattern.Text));
         scores.AddWord(ids, isOwn[true], documents: isOwn[true].Sum(static list => list.Count), weight.Factor);
         scores.AddWord(ids, isOwn[false], documents: Size, weight.Factor);
     }
@@ -115,9 +117,29 @@ internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pat
         for (var i = 0; i < fields.Count && !reader.Budget.IsExhausted; i++)
         {
             Add(reader, fields[i], pattern);
-            if (!pattern.IsStemmed || !reader.Definition.Stems(fields[i])) continue;
-            foreach (var form in Stems.OtherFormsOf(reader.Content[IndexTree.Stems], fields[i], pattern.Text, reader.Budget))
-                Add(reader, fields[i], reader.Content[fields[i]], form);
+            if (pattern.Stemmer is { } stemmer && reader.Definition.Stems(fields[i])) AddOtherForms(reader, fields[i], stemmer);
+        }
+    }
+
+    private void AddOtherForms(IndexReader reader, IndexField field, Stemmer stemmer)
+    {
+        if (pattern.Text.Length > Stemmer.WordBytesMax || !reader.Budget.Visit((2 * IndexReader.SeekCost) + stemmer.ExtraCost)) return;
+        var stem = stemmer.StemOf(pattern.Text, stackalloc byte[Stemmer.BufferBytes]);
+        foreach (var form in Stems.OtherFormsOf(reader.Content, field, pattern.Text, stem, reader.Budget))
+            Add(reader, field, reader.Content[field], form);
+        if (reader.Definition.HasDocumentLanguages) AddForeignForms(reader, field, stem);
+    }
+
+    private void AddForeignForms(IndexReader reader, IndexField field, ReadOnlySpan<byte> stem)
+    {
+        var first = Lists.Count;
+        Add(reader, field, reader.Content[IndexTree.ForeignForms], new TermPattern(PatternKind.Prefix, ForeignForms.StartOf(field, stem)));
+        for (var i = Lists.Count - 1; i >= first && reader.Budget.Allocate(Stemmer.WordBytesMax); i--)
+        {
+            // The word itself has been added already, and must not count twice.
+            var word = ForeignForms.WordIn(Lists[i].Term);
+            if (word.SequenceEqual(pattern.Text)) Lists.RemoveAt(i);
+            else Lists[i] = Lists[i] with { Word = word };
         }
     }
 }

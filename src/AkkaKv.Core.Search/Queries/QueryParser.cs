@@ -36,7 +36,7 @@ internal ref struct QueryParser
     private QueryParser(ReadOnlySpan<byte> text, IndexDefinition definition, QueryOptions options, WorkBudget budget)
     {
         (_definition, _options) = (definition, options);
-        _reader = new QueryReader(text, options, budget);
+        _reader = new QueryReader(text, options, definition.Rules, budget);
         _scope = options.InFields ?? [.. definition.Fields.Where(static field => field.Kind == FieldKind.Text)];
     }
 
@@ -150,13 +150,14 @@ internal ref struct QueryParser
         if (!IsLegacy && _reader.Rest[Words.LengthAt(_reader.Rest)..].StartsWith((byte)'(') && _reader.TryTakeKeyword("ismissing"u8))
             return ReadMissing();
         var (start, scope) = (_reader.At, _scope);
-        var stems = !_options.IsVerbatim && (_options.Language ?? _definition.Language) == IndexDefinition.English;
-        var patterns = WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords, stems);
+        var stemmer = _options.IsVerbatim ? null : Stemmer.Of(_options.Language ?? _definition.Language, _definition.Rules);
+        var patterns = WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords, stemmer, out var isPhrase);
         if (patterns is null) return new OrNode([]);
         if (patterns is [{ Kind: PatternKind.Exact, Text: [] }] && !scope.Exists(static field => field.Is(FieldOptions.IndexEmpty)))
             _reader.FailAt(start, "Syntax error", FieldSyntax.NeedsIndexEmpty);
         var words = patterns.ConvertAll<QueryNode>(pattern => new WordNode(scope, pattern));
-        return words.Count > 1 ? new AndNode(words) { Proximity = Proximity.Phrase } : words.FirstOrDefault();
+        var proximity = isPhrase ? Proximity.Phrase : _options.Proximity;
+        return words.Count > 1 ? new AndNode(words) { Proximity = proximity } : words.FirstOrDefault();
     }
 
     private MissingNode? ReadMissing()

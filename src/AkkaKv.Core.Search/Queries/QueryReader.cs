@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Search;
 /// Takes the tokens of a query. After a failure it keeps its <see cref="Error"/> and is at the end, so parsing stops. A parameter is
 /// returned as the value of a token, and never becomes part of the text.
 /// </summary>
-internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, WorkBudget budget)
+internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, TextRules rules, WorkBudget budget)
 {
     /// <summary>The most words, tags and field names of a query.</summary>
     public const int TermsMax = 100_000;
@@ -33,6 +33,9 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     public readonly WorkBudget Budget => budget;
 
     public readonly Features Features => options.Context.Features;
+
+    /// <summary>They do not affect tokens, so a name may have any character outside ASCII. A word is split once it is taken.</summary>
+    public readonly TextRules Rules => rules;
 
     /// <summary>The offset of the next character.</summary>
     public int At { get; private set; }

@@ -6,6 +6,9 @@ namespace AkkaKv.Core.Search;
 /// <param name="Lists">The tree of <see cref="PostingLists"/> that has the term.</param>
 internal readonly record struct TermList(IndexField Field, Tree Lists, byte[] Term, long Count)
 {
+    /// <summary>The term as the documents have it, which differs for one of the <see cref="ForeignForms"/>.</summary>
+    public byte[] Word { get; init; } = Term;
+
     /// <summary>Returns true if it is cheaper to look some documents up than to read the list.</summary>
     public bool IsProbedFor(long documents) => documents * IndexReader.SeekCost < Count * IndexReader.StepCost;
 

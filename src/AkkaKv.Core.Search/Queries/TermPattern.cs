@@ -24,8 +24,8 @@ internal sealed record TermPattern(PatternKind Kind, byte[] Text)
     /// <summary>The most edits of a fuzzy term.</summary>
     public int Distance { get; init; }
 
-    /// <summary>True if an exact term is a word that also stands for its other forms.</summary>
-    public bool IsStemmed { get; init; }
+    /// <summary>Set if an exact term is a word that also stands for its other forms.</summary>
+    public Stemmer? Stemmer { get; init; }
 
     /// <summary>A tag from a parameter with its backslashes, which may be no escapes, as in a path; null if none was removed.</summary>
     public byte[]? Literal { get; init; }

@@ -23,24 +23,27 @@ internal static class WordSyntax
 
     /// <summary>Takes a word, a pattern, a parameter or a phrase, and returns its terms without the stop words.</summary>
     /// <param name="stopWords">Null to ignore none.</param>
-    /// <param name="stems">True if a word outside quotes also stands for its other forms.</param>
-    /// <returns>Null for a phrase without words, which matches nothing.</returns>
-    public static List<TermPattern>? Read(ref QueryReader reader, StopWords? stopWords, bool stems)
+    /// <param name="stemmer">Set if a word outside quotes also stands for its other forms.</param>
+    /// <returns>Null for a phrase or a parameter without words, which matches nothing.</returns>
+    public static List<TermPattern>? Read(ref QueryReader reader, StopWords? stopWords, Stemmer? stemmer, out bool isPhrase)
     {
+        isPhrase = false;
         if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return [wildcard];
-        if (reader.Rest.StartsWith((byte)'%')) return [ReadFuzzy(ref reader)];
+        if (reader.Rest.StartsWith((byte)'%')) return ReadFuzzy(ref reader);
         var isSuffix = reader.TryTakeAdjacent("*"u8);
-        var (isQuoted, isParameter) = (reader.IsAtQuote, reader.Rest.StartsWith((byte)'$'));
-        var terms = isQuoted ? ReadQuoted(ref reader) : [Terms.Of(isParameter ? ReadParameter(ref reader) : ReadWord(ref reader))];
+        var isParameter = reader.Rest.StartsWith((byte)'$');
+        isPhrase = reader.IsAtQuote;
+        var terms = isPhrase ? ReadQuoted(ref reader) : ReadUnquoted(ref reader);
+        if (isParameter && terms.Count == 1) stopWords = null;
         var (isPrefix, patterns) = (reader.TryTakeAdjacent("*"u8), new List<TermPattern>());
         for (var i = 0; i < terms.Count; i++)
         {
             var pattern = PatternOf(terms[i], isSuffix && i == 0, isPrefix && i == terms.Count - 1);
             if (pattern.Kind != PatternKind.Exact) patterns.Add(pattern);
-            else if (isParameter || stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { IsStemmed = stems && !isQuoted });
+            else if (stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { Stemmer = isPhrase ? null : stemmer });
         }
 
-        return terms is [] ? null : patterns;
+        return (isPhrase && terms is []) || (isParameter && patterns is []) ? null : patterns;
     }
 
     /// <summary>
@@ -56,7 +59,7 @@ internal static class WordSyntax
         var text = reader.IsAtQuote ? Words.Unescape(reader.TakeQuoted())
             : isParameter ? reader.TakeParameter()
             : ReadBareTag(ref reader);
-        var plain = isParameter && reader.Features.HasCorrectedQueries ? Words.UnescapePunctuation(text) : text;
+        var plain = isParameter ? UnescapeParameter(reader, text) : text;
         var pattern = PatternOf(Terms.Of(plain, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
         return plain.Length < text.Length && reader.Budget.Allocate(Terms.BytesMax(text.Length))
             ? pattern with { Literal = Terms.Of(text, keepsCase) }
@@ -80,24 +83,44 @@ internal static class WordSyntax
         return pattern;
     }
 
-    private static ReadOnlySpan<byte> ReadParameter(scoped ref QueryReader reader) =>
-        reader.Features.HasCorrectedQueries ? Words.UnescapePunctuation(reader.TakeParameter()) : reader.TakeParameter();
-
-    private static ReadOnlySpan<byte> ReadWord(scoped ref QueryReader reader)
+    /// <summary>Takes a word or a parameter, and splits it at the <see cref="Separators"/>, as a document would be.</summary>
+    private static List<byte[]> ReadUnquoted(ref QueryReader reader)
     {
-        var word = reader.Take(LengthOfWord(reader.Rest));
-        if (word.IsEmpty) reader.Fail("expected a word, a field or '('");
-        return Words.Unescape(word);
+        var isParameter = reader.Rest.StartsWith((byte)'$');
+        var text = isParameter ? reader.TakeParameter() : reader.Take(LengthOfWord(reader.Rest));
+        if (text.IsEmpty && !isParameter) reader.Fail("expected a word, a field or '('");
+        List<byte[]> terms = text.IsEmpty ? [[]] : [];
+        while (!text.IsEmpty)
+        {
+            var word = text[..Separators.Find(text, reader.Rules)];
+            text = text[(word.Length + Separators.LengthAt(text[word.Length..], reader.Rules))..];
+            if (word.IsEmpty) continue;
+            if (terms.Count > 0 && !TryCountWord(ref reader, terms.Count, word.Length)) break;
+            terms.Add(Terms.Of(isParameter ? UnescapeParameter(reader, word) : Words.Unescape(word)));
+        }
+
+        return terms;
+    }
+
+    private static ReadOnlySpan<byte> UnescapeParameter(scoped in QueryReader reader, ReadOnlySpan<byte> value) =>
+        reader.Features.HasCorrectedQueries ? Words.UnescapePunctuation(value, reader.Rules) : value;
+
+    /// <summary>Charges for one of the words of a token. The token itself counts as the first term.</summary>
+    private static bool TryCountWord(ref QueryReader reader, int position, int bytes)
+    {
+        if (position > 0) reader.CountTerm();
+        return reader.Error is null && reader.Budget.Allocate(PhraseWordBytes + bytes);
     }
 
     /// <summary>Takes a word or a parameter between one to three percent signs, which give the distance.</summary>
-    private static TermPattern ReadFuzzy(ref QueryReader reader)
+    private static List<TermPattern> ReadFuzzy(ref QueryReader reader)
     {
         var distance = 0;
         while (distance < DistanceMax && reader.TryTakeAdjacent("%"u8)) distance++;
-        var term = Terms.Of(reader.Peek() == '$' ? ReadParameter(ref reader) : ReadWord(ref reader));
+        reader.Peek();
+        var terms = ReadUnquoted(ref reader);
         for (var i = 0; i < distance; i++) reader.Expect("%"u8);
-        return new TermPattern(PatternKind.Fuzzy, term) { Distance = distance };
+        return terms.ConvertAll(term => new TermPattern(PatternKind.Fuzzy, term) { Distance = distance });
     }
 
     /// <summary>Returns the words between quotes, or the empty term if nothing is between them.</summary>
@@ -105,10 +128,9 @@ internal static class WordSyntax
     {
         var terms = new List<byte[]>();
         var text = reader.TakeQuoted();
-        foreach (var word in new Words(text))
+        foreach (var word in new Words(text, reader.Rules))
         {
-            if (terms.Count > 0) reader.CountTerm();
-            if (reader.Error is not null || !reader.Budget.Allocate(PhraseWordBytes + word.Length)) break;
+            if (!TryCountWord(ref reader, terms.Count, word.Length)) break;
             terms.Add(word.ToArray());
         }
 

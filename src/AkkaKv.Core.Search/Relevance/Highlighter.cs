@@ -64,7 +64,7 @@ internal sealed class Highlighter(IndexReader reader, QueryNode query)
         _hits.Clear();
         _nextHit = 0;
         if (!reader.Budget.Scan(2L * QueryWords.ScanCost * fields.Count * text.Length)) return;
-        for (var words = new Words(text); words.MoveNext() && reader.Budget.Allocate(WordBytes);)
+        for (var words = new Words(text, reader.Definition.Rules); words.MoveNext() && reader.Budget.Allocate(WordBytes);)
         {
             _parts.Clear();
             for (var i = 0; i < fields.Count && _parts.Count == 0; i++) _query.FindParts(fields[i], words.Current, _parts);

@@ -68,7 +68,7 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
     private bool Matches(IndexField field, ReadOnlySpan<byte> text, ref long position)
     {
         if (!reader.Budget.Scan((long)QueryWords.ScanCost * text.Length)) return false;
-        foreach (var word in new Words(text))
+        foreach (var word in new Words(text, reader.Definition.Rules))
         {
             if (reader.Definition.StopWords.Contains(word)) continue;
             _words.FindParts(field, word, _found);

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// The English (Porter2) algorithm of Snowball 2.2, which Redis uses. Queries in the log depend on its results, so they must never change
-/// (see <see cref="DefinitionCodec"/>). A byte outside ASCII counts as a consonant.
+/// (see <see cref="TextRules"/>). A byte outside ASCII counts as a consonant.
 /// </summary>
 internal ref struct EnglishStemmer
 {

@@ -2,9 +2,9 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Enumerates the words of a text as terms. White space and ASCII punctuation other than the underscore end a word, unless a backslash
-/// precedes them.
+/// precedes them. So do the <see cref="Separators"/> of the rules.
 /// </summary>
-internal ref struct Words(ReadOnlySpan<byte> text)
+internal ref struct Words(ReadOnlySpan<byte> text, TextRules rules)
 {
     private readonly ReadOnlySpan<byte> _text = text;
     private byte[] _term = [];
@@ -22,11 +22,15 @@ internal ref struct Words(ReadOnlySpan<byte> text)
     public static bool IsLetter(int character) => character is >= 0x80 or '_' || char.IsAsciiLetterOrDigit((char)character);
 
     /// <summary>Returns the length of the word at the start of a text, with its escapes; 0 if none starts there.</summary>
-    public static int LengthAt(ReadOnlySpan<byte> text)
+    public static int LengthAt(ReadOnlySpan<byte> text, TextRules rules = TextRules.Ascii)
     {
         var length = 0;
         while (length < text.Length && (IsLetter(text[length]) || text[length..] is [(byte)'\\', _, ..]))
+        {
+            if (text[length] >= 0x80 && Separators.LengthAt(text[length..], rules) > 0) break;
             length += text[length] == '\\' ? 2 : 1;
+        }
+
         return length;
     }
 
@@ -39,14 +43,15 @@ internal ref struct Words(ReadOnlySpan<byte> text)
         return plain.AsSpan(0, length);
     }
 
-    /// <summary>Removes only the backslashes before ASCII punctuation and white space, as Redis does in a parameter.</summary>
-    public static ReadOnlySpan<byte> UnescapePunctuation(ReadOnlySpan<byte> text)
+    /// <summary>Removes only the backslashes before punctuation and white space, as Redis does in a parameter.</summary>
+    public static ReadOnlySpan<byte> UnescapePunctuation(ReadOnlySpan<byte> text, TextRules rules)
     {
         if (!text.Contains((byte)'\\')) return text;
         var (plain, length) = (new byte[text.Length], 0);
         for (var i = 0; i < text.Length; i++)
         {
-            if (text[i..] is [(byte)'\\', var next, ..] && (next == '_' || !IsLetter(next))) i++;
+            var isBeforeSeparator = Separators.LengthAt(text[(i + 1)..], rules) > 0;
+            if (text[i..] is [(byte)'\\', var next, ..] && (next == '_' || !IsLetter(next) || isBeforeSeparator)) i++;
             plain[length++] = text[i];
         }
 
@@ -57,9 +62,9 @@ internal ref struct Words(ReadOnlySpan<byte> text)
 
     public bool MoveNext()
     {
-        for (Start = End; Start < _text.Length; Start++)
+        for (Start = End; Start < _text.Length; Start += Math.Max(1, Separators.LengthAt(_text[Start..], rules)))
         {
-            End = Start + LengthAt(_text[Start..]);
+            End = Start + LengthAt(_text[Start..], rules);
             if (End == Start) continue;
             var word = Unescape(_text[Start..End]);
             if (_term.Length < Terms.BytesMax(word.Length)) _term = new byte[Terms.BytesMax(Math.Max(2 * word.Length, 32))];

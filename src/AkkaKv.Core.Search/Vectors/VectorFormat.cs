@@ -49,6 +49,9 @@ internal sealed record VectorFormat(VectorAlgorithm Algorithm, ComponentType Typ
 
     public double Epsilon { get; init; } = 0.01;
 
+    /// <summary>Null unless the field was declared as SVS-VAMANA.</summary>
+    public VamanaOptions? Vamana { get; init; }
+
     /// <summary>The length of a vector in a hash or in a query.</summary>
     public int BlobBytes => Dimensions * Type switch
     {

@@ -19,8 +19,8 @@ internal interface IDerivedDefinitions
     /// <summary>Returns true if a value in a snapshot can be decoded.</summary>
     bool IsValid(ReadOnlySpan<byte> value);
 
-    /// <summary>Returns true if a field from a backup or from another shard may be stored.</summary>
-    bool Accepts(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value);
+    /// <summary>Returns true if a field from a backup or from another shard may be stored at a feature level.</summary>
+    bool Accepts(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, Features features);
 
     /// <summary>Returns a value without what belongs to this store's log.</summary>
     byte[] ToShared(ReadOnlySpan<byte> value);

@@ -28,7 +28,8 @@ internal static class StagedDefinitions
         if (!RequireMergeable(ref x, area)) return false;
         if (MergesCode(x, area)) MergeCode(ref x, area);
         var kept = new List<(SystemTable Table, HashValue Content)>();
-        foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn)) kept.Add((table, x.GetTable(table)));
+        foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn))
+            if (table.Level <= x.Features.Level) kept.Add((table, x.GetTable(table)));
         var definitions = x.Features.StagesIndexes ? DerivedDefinitionsAfter(x, area) : default;
         Invariant.Holds(area.IsComplete && area == x.Log.Staging.Area);
         x.Log.Staging.Commit(holdsExpiry, x.Now, x.Features);

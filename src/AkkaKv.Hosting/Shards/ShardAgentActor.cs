@@ -12,7 +12,7 @@ namespace AkkaKv.Hosting;
 /// <summary>Runs the <see cref="ShardAgent"/> while this server leads a shard, and executes its effects. Otherwise it sleeps.</summary>
 internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
 {
-    /// <summary>The longest time between two steps. The listing is the only input whose changes send no <see cref="Wake"/>.</summary>
+    /// <summary>The longest time between two steps. Changes of the listing and of the feature level send no <see cref="Wake"/>.</summary>
     private static readonly TimeSpan ListingInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly BootClock _clock = new();

@@ -82,6 +82,19 @@ internal static class IndexCommands
             "TYPE", Keywords<ComponentType>.NameOf(vector.Type), "DIM", vector.Dimensions,
             "DISTANCE_METRIC", Keywords<DistanceMetric>.NameOf(vector.Metric),
         ];
+        if (vector.Vamana is { } vamana)
+        {
+            options.AddRange(["GRAPH_MAX_DEGREE", vamana.MaxDegree, "CONSTRUCTION_WINDOW_SIZE", vector.EfConstruction]);
+            options.AddRange(["SEARCH_WINDOW_SIZE", vector.EfRuntime, "EPSILON", vector.Epsilon]);
+            if (vamana.IsCompressed)
+                options.AddRange(["COMPRESSION", vamana.Compression.ToString()]);
+            if (vamana is { IsCompressed: true, TrainingThreshold: > 0 })
+                options.AddRange(["TRAINING_THRESHOLD", vamana.TrainingThreshold]);
+            if (vamana is { IsLeanVec: true, ReducedDimensions: > 0 })
+                options.AddRange(["REDUCE", vamana.ReducedDimensions]);
+            return [VamanaOptions.AlgorithmName, options.Count, .. options];
+        }
+
         if (vector.Algorithm == VectorAlgorithm.Hnsw)
         {
             options.AddRange(

@@ -132,6 +132,24 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         }
     }
 
+    private void StageIndexes(CollectionItem indexes, DeploymentStaging staging)
+    {
+        if (staging.IndexProblem is { } problem)
+        {
+            ReportLeftOut(indexes, problem);
+            return;
+        }
+
+        // The servers would refuse such an index too, but those of an earlier release cannot tell why.
+        for (var cursor = indexes.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (!new IndexEntry(cursor.Value).IsValidAt(staging.CommonFeatures))
+                throw new IOException($"Index {Arg.Quote(NameTree.At(cursor))} cannot be restored: {IndexDefinitions.NeedsUpgrade}");
+        }
+
+        staging.Add(Databases.SystemDatabase, indexes);
+    }
+
     private BackupContent Stage(string file, Stream content, DeploymentStaging staging, bool includesCode)
     {
         var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
@@ -142,8 +160,8 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
                 if (database == Databases.SystemDatabase && !includesCode)
                     return;
                 _hasLongLimit |= database == Databases.SystemDatabase && SystemTables.LongLimit.HasName(item.Key);
-                if (database == Databases.SystemDatabase && IndexTable.Table.HasName(item.Key) && staging.IndexProblem is { } problem)
-                    ReportLeftOut((CollectionItem)item, problem);
+                if (database == Databases.SystemDatabase && IndexTable.Table.HasName(item.Key))
+                    StageIndexes((CollectionItem)item, staging);
                 else
                     staging.Add(database, item);
             }, progress);

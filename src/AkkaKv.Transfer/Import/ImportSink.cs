@@ -18,8 +18,10 @@ internal readonly record struct SourceKey(int Database, ReadOnlyMemory<byte> Nam
 /// <param name="stage">Adds an item to a database of the staging area.</param>
 /// <param name="execute">Runs a command in a database of the staging area.</param>
 /// <param name="indexProblem">Why the store can have no search indexes; null if it can.</param>
+/// <param name="features">The features that all shards of the store have; null for the current ones.</param>
 internal sealed class ImportSink(
-    Action<int, Item> stage, Action<int, ReadOnlyMemory<byte>[]> execute, ImportWarnings warnings, string? indexProblem = null)
+    Action<int, Item> stage, Action<int, ReadOnlyMemory<byte>[]> execute, ImportWarnings warnings, string? indexProblem = null,
+    Features? features = null)
 {
     private const int NamedRejectionsMax = 20;
 
@@ -29,7 +31,8 @@ internal sealed class ImportSink(
     public ImportWarnings Warnings => warnings;
 
     /// <summary>Translates the commands that follow the source's snapshot, which tells it about the source.</summary>
-    public CommandTranslator Translator { get; } = new(warnings, new SearchTranslator(warnings, indexProblem));
+    public CommandTranslator Translator { get; } =
+        new(warnings, new SearchTranslator(warnings, indexProblem, features ?? Features.Current));
 
     /// <summary>The number of keys that were left out because they had expired.</summary>
     public long Expired { get; private set; }

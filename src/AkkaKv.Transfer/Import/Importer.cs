@@ -116,7 +116,8 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
                 (commands ??= new ProgressReporter(output, "Replaying", "commands")).Add(1);
             },
             _warnings,
-            staging.IndexProblem);
+            staging.IndexProblem,
+            staging.CommonFeatures);
         try
         {
             load(sink);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
@@ -46,6 +47,9 @@ internal sealed class DeploymentStaging : IDisposable
     public string? IndexProblem => _areas.TrueForAll(static area => area.MayStageIndexes)
         ? null
         : "search indexes need feature level 6, so all servers must be upgraded first";
+
+    /// <summary>The features of the lowest level that a shard reports.</summary>
+    public Features CommonFeatures => Features.At(_areas.Min(static area => area.Level) ?? FeatureLevel.Current);
 
     /// <summary>Stages a key in its shard. Definitions go to shard 0, which passes them on after its commit (rule S6).</summary>
     public void Add(int database, Item item) =>

@@ -69,6 +69,9 @@ internal sealed class StagingClient : IDisposable
     /// <summary>False if the servers are known to refuse search indexes because of their feature level.</summary>
     public bool MayStageIndexes { get; }
 
+    /// <summary>The feature level of the store; null if it does not report that.</summary>
+    public int? Level => _features?.Level;
+
     /// <summary>Opens a staging area.</summary>
     public static StagingClient Begin(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {

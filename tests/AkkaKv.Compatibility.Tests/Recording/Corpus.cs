@@ -67,6 +67,11 @@ internal static partial class Corpus
         var searches = Parse(Read("search.txt"));
         if (RecordingWorkload.FillIndexes(client, "corpus"))
         {
+            client.RequireAll(Parse("""
+                FT.CREATE corpus:prose PREFIX 1 corpus:prose: LANGUAGE french LANGUAGE_FIELD l NOHL SCHEMA t TEXT PHONETIC dm:fr
+                HSET corpus:prose:1 t "l\xe2\x80\x99animal\xc2\xa0chantait"
+                HSET corpus:prose:2 t "zwei Kinder\xe2\x80\xa6" l german
+                """));
             RunSearches(client, searches, probe);
 
             // Much new text in one entry leaves a debt of indexing, which the leader then settles.

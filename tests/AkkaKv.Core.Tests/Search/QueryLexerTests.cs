@@ -47,8 +47,9 @@ public sealed class QueryLexerTests
             store.Do("FT.CREATE i SCHEMA n NUMERIC g TAG t TEXT e TEXT INDEXEMPTY v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2");
             store.Do(@"HSET a n 2024 g `7f-b 2` t `pear e\-mail` v floats:1,0");
             store.Do(@"HSET b n 1999 g \\host\share,$50 e `` v floats:0,1");
+            var search = $"FT.SEARCH i `{query}` NOCONTENT PARAMS 2 p `{parameter}` DIALECT 2";
 
-            Assert.StartsWith(expected, store.Do($"FT.SEARCH i `{query}` NOCONTENT PARAMS 2 p `{parameter}` DIALECT 2"));
+            Assert.StartsWith(expected, store.Do($"EVAL `return redis.pcall(unpack(ARGV))` 0 {search}").Replace("\"", ""));
         }
     }
 }

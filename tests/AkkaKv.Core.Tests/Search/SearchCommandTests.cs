@@ -49,7 +49,6 @@ public sealed class SearchCommandTests
     [InlineData("LANGUAGE chinese SCHEMA t TEXT", "Bad arguments for LANGUAGE: the language 'chinese' is not supported")]
     [InlineData("TEMPORARY 5 SCHEMA t TEXT", "ERR TEMPORARY is not supported")]
     [InlineData("SCHEMA t GEOSHAPE", "ERR GEOSHAPE is not supported")]
-    [InlineData("SCHEMA t VECTOR SVS-VAMANA 0", "ERR SVS-VAMANA is not supported")]
     [InlineData("SCHEMA t WORD", "Invalid field type for field `t`")]
     [InlineData("SCHEMA t TAG SEPARATOR ab", "Tag separator must be a single character. Got `ab`")]
     [InlineData("SCHEMA t TEXT WEIGHT inf", "Bad arguments for WEIGHT: expected a number from 0 to 1000000000000")]

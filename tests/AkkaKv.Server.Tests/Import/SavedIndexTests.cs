@@ -59,6 +59,18 @@ public sealed class SavedIndexTests
         Assert.Equal(version > 24, warnings.Contains($"'i' has an encoding (version {version})", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(0, 0, 0.0, "10 EPSILON 0.01")]
+    [InlineData(0x10804, 5, 0.1, "5 EPSILON 0.1 COMPRESSION LeanVec4x8 TRAINING_THRESHOLD 2048 REDUCE 1")]
+    public void Vamana_field_keeps_its_options(int compression, int window, double epsilon, string options)
+    {
+        object[] field = ["v\0", 0, 0x10, 0, -1, 8, 2, 3, 2048, 0, 2, 0, 0, compression, 40, 250, 1, window, epsilon];
+
+        var command = Load(RdbModuleState("ft_index0", 26, [1, Index("graph", field)])).Commands.Single();
+
+        Assert.EndsWith($"L2 GRAPH_MAX_DEGREE 40 CONSTRUCTION_WINDOW_SIZE 250 SEARCH_WINDOW_SIZE {options}", command);
+    }
+
     [Fact]
     public void Index_with_an_unsupported_option_is_left_out_alone()
     {
@@ -66,7 +78,7 @@ public sealed class SavedIndexTests
         [
             Index("filtered", Number, filter: [1, "matched_terms()\0"]), Index("temporary", Number, flags: 0x253),
             Index("text", Number, language: 4),
-            Index("shape", ["g\0", 0, 0x20, 0, -1, 1]), Index("graph", ["v\0", 0, 0x10, 0, -1, 8, 2, 3, 0, 0, 2, 0, 0, 1, 2, 3, 4, 5, 0.1]),
+            Index("shape", ["g\0", 0, 0x20, 0, -1, 1]),
             Index("plain", Number),
         ];
 
@@ -74,7 +86,7 @@ public sealed class SavedIndexTests
 
         Assert.Equal([Plain], commands);
         Assert.Matches(
-            "(?s)'filtered' .* 'matched_terms'.*'temporary' .* TEMPORARY.*'text' .* 'chinese'.*'shape' .* GEOSHAPE.*'graph' .* SVS-VAMANA",
+            "(?s)'filtered' .* 'matched_terms'.*'temporary' .* TEMPORARY.*'text' .* 'chinese'.*'shape' .* GEOSHAPE",
             warnings);
     }
 

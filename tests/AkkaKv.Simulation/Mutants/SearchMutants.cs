@@ -21,6 +21,7 @@ internal static class SearchMutants
         },
         Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state) },
         Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 11 },
+        Of("an index ignores the language of a document") with { BeforeQuery = ForgetForeignForms },
         Of("an index is published with a backlog") with
         {
             Indexes = static state => new MutantIndexes.PublishesEarly(state, onlyAtLongDocument: false),
@@ -74,6 +75,11 @@ internal static class SearchMutants
         var pending = version.Pending.SelectMany(range => range.In(version.Tree)).Select(element => queried.Find(element.Key))
             .Where(static element => element.IsFound).Select(static element => new ElementRange(element.Index, Count: 1));
         return new GraphVersion(version.Graph, queried, [.. pending]);
+    }
+
+    private static void ForgetForeignForms(IndexSnapshot index)
+    {
+        if (index.Content is { } content) content[IndexTree.ForeignForms] = default;
     }
 
     private static void ForgetSupersededDocuments(IndexSnapshot index)

@@ -8,12 +8,12 @@ namespace AkkaKv.Simulation.Search;
 
 /// <summary>A hash or a JSON document as HGETALL or JSON.GET shows it. It shares no code with the indexes.</summary>
 /// <param name="Content">The JSON text, or the fields in the form of <see cref="ContentOf"/>.</param>
-internal sealed record Document(string Content, string[] Tags, int? Number, string[] Words, float[]? Vector)
+internal sealed record Document(string Content, string[] Tags, int? Number, string[] Words, string? GermanNote, float[]? Vector)
 {
     /// <summary>Returns null if the key is absent or has another type.</summary>
     public static Document? Of(RespValue reply) => reply switch
     {
-        { Kind: RespKind.BulkString } => OfJson(reply.Text),
+        { Kind: RespKind.BulkString } => OfJson(Encoding.Latin1.GetString(reply.Bytes.Span)),
         { Items.Count: > 0 } => OfHash(FieldsOf(reply)),
         _ => null,
     };
@@ -32,6 +32,7 @@ internal sealed record Document(string Content, string[] Tags, int? Number, stri
         fields.GetValueOrDefault("tags")?.Split(',') ?? [],
         fields.TryGetValue("number", out var number) ? int.Parse(number, CultureInfo.InvariantCulture) : null,
         fields.GetValueOrDefault("text")?.Split(' ') ?? [],
+        fields.GetValueOrDefault("language") == "german" ? fields.GetValueOrDefault("note") : null,
         fields.TryGetValue("vector", out var blob) ? MemoryMarshal.Cast<byte, float>(Encoding.Latin1.GetBytes(blob)).ToArray() : null);
 
     private static Document OfJson(string text)
@@ -42,6 +43,7 @@ internal sealed record Document(string Content, string[] Tags, int? Number, stri
             [.. root["tags"]?.AsArray().GetValues<string>() ?? []],
             (int?)root["number"],
             ((string?)root["text"])?.Split(' ') ?? [],
+            (string?)root["language"] == "german" ? (string?)root["note"] : null,
             root["vector"]?.AsArray().GetValues<float>().ToArray());
     }
 }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace AkkaKv.Simulation.Search;
 
 /// <summary>One of the two indexes of the search workload. Both cover the same keys, whose type decides which index has them.</summary>
@@ -18,13 +20,18 @@ internal sealed record SearchSchema(string Name, bool IsJson)
     /// <summary>Those with the same first four letters have the same stem.</summary>
     public static string[] Words { get; } = ["north", "normal", "normally", "souths", "southing", "west"];
 
+    /// <summary>UTF-8, with one character for each byte. All but the last have a word whose stem is "kind", but only in German.</summary>
+    public static string[] Notes { get; } =
+        [.. "„Kinder“ den\u00A0Kindern… kinderlos".Split(' ').Select(note => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(note)))];
+
     public string[] Alter => ["FT.ALTER", Name, "SCHEMA", "ADD", .. Vector];
 
-    private string[] Vector => Field("vector", "VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2");
+    private string[] Vector => Field("vector", $"VECTOR {(IsJson ? "SVS-VAMANA" : "HNSW")} 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2");
 
     public string[] Create(bool hasVector) =>
     [
-        "FT.CREATE", Name, "ON", IsJson ? "JSON" : "HASH", "PREFIX", "1", Prefix, "SCHEMA",
+        "FT.CREATE", Name, "ON", IsJson ? "JSON" : "HASH", "PREFIX", "1", Prefix, "LANGUAGE_FIELD", IsJson ? "$.language" : "language",
+        "SCHEMA", .. Field("note", "TEXT"),
         .. Field("tags", "TAG"), .. Field("number", hasVector ? "NUMERIC" : "NUMERIC SORTABLE"), .. Field("text", "TEXT"),
         .. hasVector ? Vector : [],
     ];

@@ -9,7 +9,7 @@ internal sealed class SearchWrites(Prng random)
     /// <summary>Makes a hash too large for a record, and splits a JSON document. Such values change in place.</summary>
     private static readonly string Padding = new('.', 4_500);
 
-    private static readonly string[] Fields = ["tags", "number", "text", "vector"];
+    private static readonly string[] Fields = ["tags", "number", "text", "vector", "note", "language"];
 
     private string Lifetime => $"{1 + random.Next(random.Chance(0.7) ? 30 : 500)}";
 
@@ -48,7 +48,7 @@ internal sealed class SearchWrites(Prng random)
     private string AnyKey() => Pick(SearchSchema.Keys);
 
     private string[] ExpireFields(string key, string field) =>
-        random.Chance(0.8) ? ["HPEXPIRE", key, Lifetime, "FIELDS", "1", field] : ["HPEXPIRE", key, Lifetime, "FIELDS", "4", .. Fields];
+        random.Chance(0.8) ? ["HPEXPIRE", key, Lifetime, "FIELDS", "1", field] : ["HPEXPIRE", key, Lifetime, "FIELDS", "6", .. Fields];
 
     private string[] WholeHash(string key) =>
     [
@@ -67,6 +67,8 @@ internal sealed class SearchWrites(Prng random)
         "tags" => $"{Pick(SearchSchema.Tags)},{Pick(SearchSchema.Tags)}",
         "number" => $"{random.Next(20)}",
         "text" => $"{Pick(SearchSchema.Words)} {Pick(SearchSchema.Words)}",
+        "note" => Pick(SearchSchema.Notes),
+        "language" => Pick(["german", "english"]),
         _ => Document.BlobOf([random.Next(8), random.Next(8)]),
     };
 
@@ -74,7 +76,7 @@ internal sealed class SearchWrites(Prng random)
     {
         "tags" => $"[\"{Pick(SearchSchema.Tags)}\"]",
         "number" => HashValueOf(field),
-        "text" => $"\"{HashValueOf(field)}\"",
+        "text" or "note" or "language" => $"\"{HashValueOf(field)}\"",
         _ => $"[{random.Next(8)},{random.Next(8)}]",
     };
 }

@@ -20,7 +20,13 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public StagingState Staging => parts.Staging;
 
     /// <summary>True if the command runs inside a staging area.</summary>
-    public bool IsStaged { get; private init; }
+    public bool IsStaged => Live is not null;
+
+    /// <summary>The features that a new definition may use, because every shard that will receive it has them (rule S6).</summary>
+    public Features CommonFeatures => ShardLevels.CommonFeatures(Live ?? this);
+
+    /// <summary>In a staging area, the context of the store itself.</summary>
+    private ApplyContext? Live { get; init; }
 
     /// <summary>The index of the current entry, which becomes the version of every item that it writes.</summary>
     public LogIndex Index { get; set; }
@@ -106,7 +112,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>Creates the context for a command in the hidden databases of a staging area, which has nothing but them.</summary>
     public ApplyContext ForStaged(Databases staged) => new(staged, sessions, new StateParts(staged))
     {
-        IsStaged = true,
+        Live = this,
         Index = Index,
         Timestamp = Timestamp,
         Features = Features,

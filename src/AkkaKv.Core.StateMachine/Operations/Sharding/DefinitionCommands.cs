@@ -30,6 +30,20 @@ internal sealed class ShardLevel() : ShardOperation(653, "LEVEL", "Returns the f
     }
 }
 
+/// <summary>The data is the <see cref="ShardLevels.KeyOf"/> the shard that has replied to <see cref="ShardLevel"/>.</summary>
+internal sealed class ShardReached() : ShardOperation(
+    659, "REACHED level data", "Records the feature level of another shard at shard 0.", CommandFlags.Composed)
+{
+    public override int Level => FeatureLevel.V7;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        if (shard.Id != 0) return "ERR only shard 0 records the feature levels of shards";
+        ShardLevels.Raise(ref x, x[3], byte.CreateSaturating(x.Integer(2)));
+        return null;
+    }
+}
+
 /// <summary>Only shard 0 is certain to know every shard. One that it adds later receives at least this version before it joins.</summary>
 internal sealed class ShardRecipients() : ShardOperation(
     496, "RECIPIENTS", "Returns the version of the definitions, and the shards that must receive it.", CommandFlags.Composed)

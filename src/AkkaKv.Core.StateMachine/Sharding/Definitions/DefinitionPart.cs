@@ -43,7 +43,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
         DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, features),
         DefinitionKind.Library => ItemValidator.IsLibrary(Name.Span, Value.Span),
         DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, features) is not null,
-        DefinitionKind.Index => features.StagesIndexes && ModuleTable.Definitions.Accepts(Name.Span, Value.Span),
+        DefinitionKind.Index => features.StagesIndexes && ModuleTable.Definitions.Accepts(Name.Span, Value.Span, features),
         DefinitionKind.IndexRemoval => features.StagesIndexes,
         _ => Enum.IsDefined(Kind),
     };

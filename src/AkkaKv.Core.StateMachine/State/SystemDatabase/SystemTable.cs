@@ -38,5 +38,8 @@ internal sealed class SystemTable(string name, KeptByRestore kept)
 
     public KeptByRestore Kept => kept;
 
+    /// <summary>Below this feature level, a restore is not charged for keeping the table.</summary>
+    public int Level { get; init; } = FeatureLevel.Initial;
+
     public bool HasName(ReadOnlySpan<byte> key) => key.SequenceEqual(_name);
 }

@@ -33,6 +33,9 @@ internal static class SystemTables
     /// </summary>
     public static readonly SystemTable ConfiguredUsers = new("configured", AtFirstShard);
 
+    /// <summary>At shard 0: maps the cluster id of each other shard to its feature level, see <see cref="ShardLevels"/>.</summary>
+    public static readonly SystemTable Levels = new("levels", AtFirstShard) { Level = FeatureLevel.V7 };
+
     /// <summary>At other shards: the <see cref="DefinitionPart"/>s of a version that is not in effect yet.</summary>
     public static readonly SystemTable OfferedParts = new("offered", AtOtherShards);
 
@@ -40,7 +43,10 @@ internal static class SystemTables
     public static readonly SystemTable UnsharedScripts = new("unshared", AtOtherShards);
 
     private static readonly ImmutableArray<SystemTable> Own =
-        [LoadedScripts, RecentScripts, LongLimit, LimitIsStaged, Libraries, Functions, ConfiguredUsers, OfferedParts, UnsharedScripts];
+    [
+        LoadedScripts, RecentScripts, LongLimit, LimitIsStaged, Libraries, Functions, ConfiguredUsers, OfferedParts, UnsharedScripts,
+        Levels,
+    ];
 
     /// <summary>Returns the tables that a restore keeps in one case.</summary>
     public static IEnumerable<SystemTable> KeptIn(KeptByRestore situation) =>

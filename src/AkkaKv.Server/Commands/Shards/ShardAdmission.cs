@@ -24,11 +24,11 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
             existing = existing with { Standalone = [.. FindStandalone(existing, servers)] };
         if (AdmissionRules.FindProblem(existing, fresh) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
-        if (existing.Report.Features.StagesIndexes && !fresh.Report.Features.StagesIndexes && first.HasIndexes())
+        if (existing.Report.Features.StagesIndexes && fresh.Report.Level < existing.Report.Level && first.HasIndexes())
         {
             throw new IOException(
-                $"The store at {fresh.Server} is at feature level {fresh.Report.Level}, and the search indexes need level 6. Upgrade all "
-                + "its servers first. Nothing was changed.");
+                $"The store at {fresh.Server} is at feature level {fresh.Report.Level}, and the search indexes need level "
+                + $"{existing.Report.Level}. Upgrade all its servers first. Nothing was changed.");
         }
 
         if (existing.Report.State is null)

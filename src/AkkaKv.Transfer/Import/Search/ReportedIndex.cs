@@ -64,16 +64,34 @@ internal static class ReportedIndex
 
     private static VectorFormat ReadVectorFormat(RespValue field)
     {
+        var algorithm = Require(field, "algorithm");
+        var isVamana = algorithm.Text == VamanaOptions.AlgorithmName;
         var format = new VectorFormat(
-            Parse<VectorAlgorithm>(Require(field, "algorithm")), Parse<ComponentType>(Require(field, "data_type")),
+            isVamana ? VectorAlgorithm.Hnsw : Parse<VectorAlgorithm>(algorithm), Parse<ComponentType>(Require(field, "data_type")),
             (int)(NumberOf(field, "dim") ?? 0), Parse<DistanceMetric>(Require(field, "distance_metric")));
         return format with
         {
             Links = (int)(NumberOf(field, "M") ?? format.Links),
-            EfConstruction = (int)(NumberOf(field, "ef_construction") ?? format.EfConstruction),
+            EfConstruction = (int)(NumberOf(field, isVamana ? "construction_window_size" : "ef_construction") ?? format.EfConstruction),
             EfRuntime = (int)(NumberOf(field, "ef_runtime") ?? format.EfRuntime),
+            Vamana = isVamana ? ReadVamanaOptions(field) : null,
         };
     }
+
+    private static VamanaOptions ReadVamanaOptions(RespValue field) => new()
+    {
+        MaxDegree = (int)(NumberOf(field, "graph_max_degree") ?? new VamanaOptions().MaxDegree),
+        Compression = Find(field, "compression")?.Text switch
+        {
+            null or "NO_COMPRESSION" => VectorCompression.None,
+            var name when Enum.TryParse<VectorCompression>(name, out var compression) => compression,
+
+            // Without Intel's library, Redis reports its fallback of 8 bits, whose name FT.CREATE does not accept.
+            _ => VectorCompression.LVQ8,
+        },
+        TrainingThreshold = (int)(NumberOf(field, "training_threshold") ?? 0),
+        ReducedDimensions = (int)(NumberOf(field, "reduced_dim") ?? 0),
+    };
 
     private static RespValue? Find(RespValue pairs, string name) =>
         pairs.Items.Chunk(2).FirstOrDefault(pair => pair.Length == 2 && pair[0].Bytes.Is(name))?[1];

@@ -238,10 +238,11 @@ internal ref struct SavedIndexReader
     {
         var blobBytes = _fields.ReadInteger();
         var algorithm = (SavedAlgorithm)_fields.ReadInteger();
+        var threshold = 0L;
         if (algorithm == SavedAlgorithm.Tiered)
         {
             algorithm = (SavedAlgorithm)_fields.ReadInteger();
-            Skip(1); // A threshold of the write buffer.
+            threshold = _fields.ReadInteger();
         }
 
         var format = new VectorFormat(VectorAlgorithm.Flat, ReadChoice(ComponentTypes), ReadCount(), ReadChoice(Metrics));
@@ -267,14 +268,36 @@ internal ref struct SavedIndexReader
                 Skip(_version >= WithRerank ? 1 : 0); // RERANK, which affects only indexes on disk.
                 return format;
             case SavedAlgorithm.Vamana:
-                _unsupported = "SVS-VAMANA";
-                Skip(5);
-                _fields.ReadDouble();
-                return format;
+                return ReadVamana(format, int.CreateSaturating(threshold));
             default:
                 _fields.Fail();
                 return format;
         }
+    }
+
+    /// <summary>Redis saves 0 for a search window or an epsilon that was not given.</summary>
+    private VectorFormat ReadVamana(VectorFormat format, int trainingThreshold)
+    {
+        // The bytes are the bits of a component, those of its residual, and a flag for LeanVec.
+        var compression = _fields.ReadInteger() switch
+        {
+            0 => VectorCompression.None,
+            0x4 => VectorCompression.LVQ4,
+            0x404 => VectorCompression.LVQ4x4,
+            0x804 => VectorCompression.LVQ4x8,
+            0x10804 => VectorCompression.LeanVec4x8,
+            0x10808 => VectorCompression.LeanVec8x8,
+            _ => VectorCompression.LVQ8,
+        };
+        var vamana = new VamanaOptions { Compression = compression, TrainingThreshold = trainingThreshold, MaxDegree = ReadCount() };
+        return format with
+        {
+            Algorithm = VectorAlgorithm.Hnsw,
+            EfConstruction = ReadCount(),
+            Vamana = vamana with { ReducedDimensions = ReadCount() },
+            EfRuntime = ReadCount() is > 0 and var window ? window : format.EfRuntime,
+            Epsilon = _fields.ReadDouble() is > 0 and var epsilon ? epsilon : format.Epsilon,
+        };
     }
 
     private List<byte[]> ReadList(bool isTerminated)

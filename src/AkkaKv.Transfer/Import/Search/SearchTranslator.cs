@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
@@ -12,7 +13,8 @@ namespace AkkaKv.Transfer;
 /// of a cluster sends the same commands, and because an index that the target would refuse must not fail the import.
 /// </summary>
 /// <param name="targetProblem">Why the target can have no indexes; null if it can.</param>
-internal sealed class SearchTranslator(ImportWarnings warnings, string? targetProblem)
+/// <param name="features">The features that all shards of the target have.</param>
+internal sealed class SearchTranslator(ImportWarnings warnings, string? targetProblem, Features features)
 {
     private readonly Dictionary<string, IndexDefinition> _indexes = [];
 
@@ -92,13 +94,13 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
     private static string KeyOf(ReadOnlyMemory<byte> name) => Encoding.Latin1.GetString(name.Span);
 
     /// <summary>Parses the arguments of FT.ALTER that follow the name. Returns the error, or null.</summary>
-    private static string? AddFields(ReadOnlyMemory<byte>[] arguments, ref IndexDefinition definition)
+    private string? AddFields(ReadOnlyMemory<byte>[] arguments, ref IndexDefinition definition)
     {
         var reader = new ArgumentReader(new OwnedRequest("FT.ALTER", arguments).Arguments, first: 1);
         reader.TryTake("SKIPINITIALSCAN"u8);
         if (!reader.TryTake("SCHEMA"u8) || !reader.TryTake("ADD"u8))
             return "FT.ALTER lacks SCHEMA ADD";
-        definition = SchemaParser.ReadFields(ref reader, WorkBudget.Unlimited(), definition);
+        definition = SchemaParser.ReadFields(ref reader, WorkBudget.Unlimited(), features, definition);
         return reader.Error ?? DefinitionCommand.Encode(definition, WorkBudget.Unlimited(), out _);
     }
 
@@ -106,7 +108,7 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
     private List<ReadOnlyMemory<byte>[]> Create(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte>[] arguments)
     {
         var reader = new ArgumentReader(new OwnedRequest("FT.CREATE", arguments).Arguments, first: 1);
-        var definition = SchemaParser.ReadDefinition(ref reader, WorkBudget.Unlimited());
+        var definition = SchemaParser.ReadDefinition(ref reader, WorkBudget.Unlimited(), features);
         if ((targetProblem ?? reader.Error ?? FindNameProblem(name)) is { } problem)
             return LeaveOut(name, problem);
         if (DefinitionCommand.Encode(definition, WorkBudget.Unlimited(), out var encoded) is { } excess)
