@@ -53,6 +53,10 @@ internal static class SearchMutants
             FirstSeed = 7,
         },
         Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 9 },
+        Of("a hybrid query ignores the filter of its neighbours", "R34: wrong keys of a hybrid query") with
+        {
+            MisreadHybrid = static command => [.. command.Select((argument, at) => at > 0 && command[at - 1] == "FILTER" ? "*" : argument)],
+        },
     ];
 
     /// <summary>Makes a shard's part of a query include the keys that have moved away, and are not deleted yet (rule S8).</summary>

@@ -21,6 +21,9 @@ internal enum SearchEvent
     /// <summary>A KNN query ran while the graph had another version of the vectors.</summary>
     QueryOfOtherGraph,
 
+    /// <summary>Both subqueries of an FT.HYBRID found the same document.</summary>
+    HybridQuery,
+
     QueryInScript,
 
     QueryInTransaction,

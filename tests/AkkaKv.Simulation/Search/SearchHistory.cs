@@ -43,6 +43,9 @@ internal sealed class SearchHistory(SearchSchema schema)
             : throw new SafetyViolationException($"R34: wrong definition at {index}: {query} replied {reply}");
     }
 
+    /// <summary>Returns the documents at an index; null unless the search index then has its vector field.</summary>
+    public Dictionary<string, Document>? WithVectorsAt(LogIndex index) => At(index) is { HasVector: true } found ? found.Documents : null;
+
     private static IEnumerable<(string, string)> ContentsOf(Dictionary<string, Document> documents) =>
         documents.Select(static one => (one.Key, one.Value.Content));
 

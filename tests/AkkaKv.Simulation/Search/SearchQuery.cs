@@ -102,7 +102,7 @@ internal sealed class SearchQuery
 
     private static string DrawWord(Prng random) => SearchSchema.Words[random.Next(SearchSchema.Words.Length)];
 
-    private static (string Text, Func<Document, bool> Matches) DrawFilter(Prng random, int depth)
+    public static (string Text, Func<Document, bool> Matches) DrawFilter(Prng random, int depth)
     {
         var (tag, word) = (SearchSchema.Tags[random.Next(SearchSchema.Tags.Length)], DrawWord(random));
         var (low, kind) = (random.Next(10), random.Next(depth == 0 ? 6 : 9));

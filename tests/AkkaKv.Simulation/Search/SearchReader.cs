@@ -14,7 +14,7 @@ namespace AkkaKv.Simulation.Search;
 /// <summary>
 /// A client that queries outside the log, as the gateway does. It opens the index under the lease or on the replica's thread, starts over
 /// if the index is behind, and often computes the reply only after later entries have been applied. Every third query is sent twice, in a
-/// read-only transaction.
+/// read-only transaction. Each other query is followed by a hybrid one of the same instant.
 /// </summary>
 internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload workload, Prng random)
     : SearchClient(cluster, random), IClientReadSink
@@ -100,15 +100,29 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
                 replies = [replies[0], Run(late, environment)];
             }
 
-            // A small heap may have no room for the old versions that a query needs.
-            foreach (var reply in replies.Where(reply => Cluster.Plan.SmallHeapBytes == 0 || !$"{reply}".StartsWith("-OOM the query")))
+            foreach (var reply in replies.Where(reply => !LacksMemory(reply)))
                 hasDocuments |= History.Check(_query, reply, index) > 0;
+            if (opened is ReadSet alone) CheckHybrid(alone, environment, index);
         }
 
         workload.Count(SearchEvent.QueryInPinnedTransaction, hasDocuments && opened is PinnedTransaction);
         workload.Count(SearchEvent.QueryOutsideLog, hasDocuments);
         workload.Count(SearchEvent.QueryOvertaken, hasDocuments && History.ChangesBetween(index, state.AppliedIndex));
         End(hasResult: true);
+    }
+
+    /// <summary>A small heap may have no room for the old versions that a query needs.</summary>
+    private bool LacksMemory(RespValue reply) => Cluster.Plan.SmallHeapBytes != 0 && $"{reply}".StartsWith("-OOM the query");
+
+    private void CheckHybrid(ReadSet opened, in ReadEnvironment environment, LogIndex index)
+    {
+        if (History.WithVectorsAt(index) is not { } documents) return;
+        var query = new HybridQuery(_query.Schema, new Prng((ulong)(index.Value + _queries)));
+        var command = Cluster.Mutant.MisreadHybrid?.Invoke(query.Command) ?? query.Command;
+        using var written = new ReplyWriter();
+        TestCommands.Find(command[0]).TryReadPinned(RandomCommands.ArgumentsOf(command), opened, written, environment);
+        var reply = Parse(written);
+        if (!LacksMemory(reply)) workload.Count(SearchEvent.HybridQuery, query.Check(reply, documents) > 0);
     }
 
     private RespValue Run(ReadSet opened, in ReadEnvironment environment)

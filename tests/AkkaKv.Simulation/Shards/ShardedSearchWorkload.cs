@@ -18,8 +18,12 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Both replies consist of the total, and of the key and the counter of each document.</summary>
-    private static readonly string[] Queries = ["FT.SEARCH docs * RETURN 1 n LIMIT 0 99", "FT.AGGREGATE docs * LOAD 2 @__key @n"];
+    /// <summary>Each reply has the total, and the key and the counter of each document.</summary>
+    private static readonly string[] Queries =
+    [
+        "FT.SEARCH docs * RETURN 1 n LIMIT 0 99", "FT.AGGREGATE docs * LOAD 2 @__key @n",
+        "FT.HYBRID docs SEARCH * VSIM @v AAAA COMBINE RRF 2 WINDOW 99 LOAD 2 @__key @n LIMIT 0 99",
+    ];
 
     private readonly Dictionary<string, (long Least, long Most)> _counters = Enumerable.Range(0, 2 * ShardedKeys.Slots.Count)
         .ToDictionary(static number => $"doc{ShardedKeys.ScratchKeyOf(number / 2)}{number}", static _ => (0L, 0L));
@@ -53,7 +57,7 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
             0 => "FT.CREATE other SCHEMA t TEXT",
             1 => "FT.DROPINDEX other",
             2 => FormattableString.Invariant($"FT.ALTER docs SCHEMA ADD f{random.Next(3)} TAG"),
-            _ => "FT.CREATE docs PREFIX 1 doc SCHEMA n NUMERIC",
+            _ => "FT.CREATE docs PREFIX 1 doc SCHEMA n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
         };
         deployment.First.Call(deployment.First.PickServer(random), Parse(change), static _ => { });
         After(200, Define);
@@ -145,10 +149,11 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
 
     private void Check(Query query, RespValue reply)
     {
-        var words = reply.ToString().Split(['[', ']', ',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        var items = query.Command.Arguments.Is(0, "FT.HYBRID"u8) ? [reply.Items[1], reply.Items[3]] : reply.Items;
+        var words = string.Join(' ', items).Split(['[', ']', ',', ' '], StringSplitOptions.RemoveEmptyEntries);
         var found = words.Skip(1).Where(static word => word is not ("n" or "__key")).Chunk(2)
             .ToLookup(static pair => pair[0], static pair => long.Parse(pair[1], CultureInfo.InvariantCulture));
-        if (found.Count != reply.Items[0].Integer) throw new SafetyViolationException($"I21: a document is counted twice in {reply}");
+        if (found.Count != items[0].Integer) throw new SafetyViolationException($"I21: a document is counted twice in {reply}");
         foreach (var (key, least) in query.Least)
         {
             var value = found[key].SingleOrDefault();
