@@ -62,6 +62,7 @@ public sealed class SearchCommandTests : IDisposable
         var query = $"FT.HYBRID {index} SEARCH * VSIM @v AAAA LOAD 1 @n";
         Do(_client, "FT.ALTER own SCHEMA ADD v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2", "HSET own:1 n 7 v AAAA");
         Do(_client, "ACL SETUSER ada on nopass +@read +@transaction +eval_ro %R~own:*");
+        Do(_client, "SCRIPT LOAD return(redis.pcall(unpack(ARGV)))"); // The first call of an unknown script goes through the log.
         using var user = new ProcessorClient(_fixture.Context);
         Do(user, "AUTH ada any");
 
