@@ -27,7 +27,10 @@ internal sealed record Fusion(Combination Combination, int NearestMax, DistanceM
             scores[i] = scores[i] with { Vector = score, Combined = combined };
         }
 
-        return [.. all.Select(static one => one.Source).Zip(scores).Where(static one => one.Second is not { Text: null, Vector: null })];
+        var fused = new List<(TSource, HybridScores)>(all.Count);
+        for (var i = 0; i < all.Count; i++)
+            if (scores[i] is not { Text: null, Vector: null }) fused.Add((all[i].Source, scores[i]));
+        return fused;
     }
 
     /// <summary>Returns what one list adds to the combined score of a document.</summary>
