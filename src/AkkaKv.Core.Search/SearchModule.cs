@@ -5,12 +5,13 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Search.Hybrid;
+using AkkaKv.Core.Search.Suggestions;
 using AkkaKv.Core.Search.VectorSets;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
 
-/// <summary>Search indexes and vector sets.</summary>
+/// <summary>Search indexes, suggestion dictionaries and vector sets.</summary>
 internal sealed class SearchModule : Module
 {
     /// <summary>The dialect of a query that names none.</summary>
@@ -23,7 +24,7 @@ internal sealed class SearchModule : Module
 
     public override IEnumerable<SystemTable> Tables => [IndexTable.Table, IndexDebt.Table];
 
-    public override DataType[] CreateTypes() => [new VectorSetType()];
+    public override DataType[] CreateTypes() => [new VectorSetType(), new SuggestionsType()];
 
     public override Operation[] CreateOperations() =>
     [
@@ -35,6 +36,9 @@ internal sealed class SearchModule : Module
         // Vector sets
         new VAdd(), new VCard(), new VDim(), new VEmb(), new VGetAttr(), new VInfo(), new VIsMember(), new VLinks(), new VRandMember(),
         new VRange(), new VRem(), new VSetAttr(), new VSim(),
+
+        // Suggestion dictionaries
+        new FtSugAdd(), new FtSugDel(), new FtSugGet(), new FtSugLen(),
     ];
 
     public override Categories? CategoryOf(string group) => group == SearchCommand.GroupName ? Categories.Search : null;

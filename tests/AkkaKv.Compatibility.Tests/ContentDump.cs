@@ -88,6 +88,7 @@ internal static class ContentDump
             "TopK-TYPE" => $"{Info("TOPK", key, query)} {Render(query("TOPK.LIST", key, "WITHCOUNT"))} "
                 + Render(query(["TOPK.COUNT", key, .. CountedItems])),
             "TDIS-TYPE" => $"{Info("TDIGEST", key, query)} {Render(query("TDIGEST.QUANTILE", key, "0", "0.1", "0.5", "0.9", "0.99", "1"))}",
+            "trietype0" => Render(query("FT.SUGGET", key, "", "MAX", "1000000", "WITHSCORES", "WITHPAYLOADS")),
             "vectorset" => Render(query("VINFO", key)) + string.Concat(query("VRANGE", key, "-", "+").Items.Select(name =>
                 $" {Render(name)}={Render(query("VEMB", key, Latin1(name.Bytes.Span), "RAW"))}"
                 + Render(query("VGETATTR", key, Latin1(name.Bytes.Span))))),

@@ -45,6 +45,7 @@ internal sealed class Comparison(Connection redis, Connection akkaKv, IReadOnlyS
         "set" => [new(["SMEMBERS", key])],
         "zset" => [new(["ZRANGE", key, "0", "-1", "WITHSCORES"])],
         "hash" => [new(["HGETALL", key]), new(["HPEXPIRETIME", key, "FIELDS", "10", "a", "b", "c", "d", "ab", "B", "1", "2", "10", ""])],
+        "trietype0" => [new(["FT.SUGLEN", key])],
         "vectorset" => [new(["VRANGE", key, "-", "+"]), new(["VINFO", key])],
         _ => [new(["XINFO", "STREAM", key, "FULL", "COUNT", "0"])],
     };

@@ -21,6 +21,7 @@ public sealed class ModuleTypeScheduleTests
         Assert.Superset(
             new HashSet<ItemType> { ItemType.Json, ItemType.BloomFilter, ItemType.CuckooFilter, ItemType.CountMinSketch, ItemType.TopK },
             types);
+        Assert.Contains(ItemType.Suggestions, types);
         Assert.True(operations > 1500 && snapshots > 30, $"Too little coverage: {operations} operations, {snapshots} snapshots");
     }
 

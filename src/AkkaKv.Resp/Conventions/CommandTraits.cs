@@ -21,6 +21,7 @@ internal static class CommandTraits
         cms.query tdigest.byrank tdigest.byrevrank tdigest.cdf tdigest.info tdigest.max tdigest.min tdigest.quantile tdigest.rank
         tdigest.revrank tdigest.trimmed_mean topk.count topk.info topk.list topk.query
         json.arrindex json.arrlen json.debug json.get json.mget json.objkeys json.objlen json.resp json.strlen json.type
+        ft.sugget ft.suglen
         vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vsim
         ft._list ft.aggregate ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.tagvals
         command echo info lastsave memory ping pubsub role time

@@ -36,6 +36,9 @@ internal static partial class Corpus
         TDIGEST.ADD @digest {{string.Join(' ', Enumerable.Range(1, 60))}}
         VADD @vectors VALUES 3 1 2 3 a SETATTR {"n":7,"tags":["x"]}
         VADD @vectors VALUES 3 -1 0.5 3 b
+        FT.SUGADD @suggestions pear 1 PAYLOAD p
+        FT.SUGADD @suggestions Peas 1
+        FT.SUGADD @suggestions bean 0.3
         """);
 
     /// <summary>Splits lines into arguments. Double quotes enclose an argument with spaces or backslash escapes.</summary>

@@ -54,18 +54,21 @@ public sealed class BusySlotTests : IDisposable
         Assert.InRange(_sent.Frozen, whole * 9 / 10, whole * 11 / 10);
     }
 
-    [Fact]
-    public void Key_of_a_type_that_the_target_lacks_is_named_and_holds_up_no_other_slot()
+    [Theory]
+    [InlineData(FeatureLevel.V5, "JSON.SET {a}doc $ 1", "OK", "JSON.GET {a}doc", "\"1\"")]
+    [InlineData(FeatureLevel.V6, "FT.SUGADD {a}doc pear 1", "1", "FT.SUGLEN {a}doc", "1")]
+    public void Key_of_a_type_that_the_target_lacks_is_named_and_holds_up_no_other_slot(
+        int level, string write, string writeReply, string read, string readReply)
     {
-        _shards.Add(TestLog.AtLevel(FeatureLevel.V5));
+        _shards.Add(TestLog.AtLevel(level));
         _shards.RunUntil(() => _shards.Shard(0).Directory.Assignable.Count() == 3);
-        Assert.Equal("OK", _shards[0].Do("JSON.SET", "{a}doc", "$", "1"));
+        Assert.Equal(writeReply, _shards[0].Do(write.Split(' ')));
 
         _shards.Do<ShardMove>(0, $"{Slot - 9}-{Slot + 9}", 2);
         _shards.RunUntil(() => _shards.Shard(2).Owned.Count == 18 && _shards.Shard(0).Problem != "");
 
         Assert.Equal($"upgrade all servers of shard 2, which cannot store the type of '{{a}}doc' in slot {Slot}", _shards.Shard(0).Problem);
-        Assert.Equal("\"1\"", _shards.Route("JSON.GET {a}doc"));
+        Assert.Equal(readReply, _shards.Route(read));
     }
 
     [Fact]

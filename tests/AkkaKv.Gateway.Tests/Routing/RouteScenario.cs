@@ -136,6 +136,8 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
                 return ["CMS.INCRBY", key, .. Elements.SelectMany(static item => new[] { item, "1" })];
             case "TopK-TYPE":
                 return ["TOPK.ADD", key, LongValue]; // Many items would collide, with random results.
+            case "trietype0":
+                return ["FT.SUGADD", key, "peach", "1", "PAYLOAD", LongValue];
             case "vectorset":
                 return ["VADD", key, "VALUES", "2", "-1", "-1", "x", "SETATTR", LongValue];
             case "TDIS-TYPE":

@@ -75,6 +75,19 @@ public sealed class FileImportTests(ImportTarget target) : IDisposable
     }
 
     [Fact]
+    public void Suggestions_are_imported_from_a_snapshot_and_from_the_commands_after_it()
+    {
+        const string TypeId = "\u0081\u00B6\u00B8\u009E\u00B7\u002A\u005E\u00D0\u0001";
+        const string PearOfScore2 = "\u0005\u0005Pear\0\u0004\0\0\0\0\0\0\0\u0040\u0005\u0006green\0";
+        var snapshot = Rdb($"\u0007\u0001s{TypeId}\u0002\u0001{PearOfScore2}\0");
+        var file = Write("fruit.aof", snapshot + Requests("FT.SUGADD s Pear 1 INCR", "FT.SUGADD s plum 1", "FT.SUGDEL s plum"));
+
+        target.AssertImports(import => import.ImportFiles(file));
+
+        Assert.Equal("[Pear, 1.5, green]", target.Call("FT.SUGGET s p WITHSCORES WITHPAYLOADS"));
+    }
+
+    [Fact]
     public void Key_of_an_unknown_module_is_named_with_its_type()
     {
         var file = Write("dump.rdb", Rdb("\u0007\u0001k\u0081\0\0\0\0\0\0\0\0\u0002\u0001\0"));

@@ -14,6 +14,7 @@ internal static class ModuleMutants
     [
         LosingLastElement("a Bloom filter loses its last chunk", "BF.INSERT", "the history of b.* is not linearizable"),
         LosingLastElement("a split array loses its last element", "JSON.ARRAPPEND", "the history of q.* is not linearizable"),
+        LosingLastElement("a dictionary loses its last suggestion", "FT.SUGADD", "the history of u.* is not linearizable"),
     ];
 
     private static Mutant LosingLastElement(string name, string command, string violation) => new(name, violation)

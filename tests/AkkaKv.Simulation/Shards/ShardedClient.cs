@@ -48,6 +48,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         "TOPK.RESERVE $T 3 256 2 0.9; TOPK.INCRBY $T ? ? ? ?",
         "TDIGEST.CREATE $D; TDIGEST.ADD $D ? ? ?",
         "VADD $V VALUES 2 ? ? a SETATTR !; VADD $V VALUES 2 ? ? b SETATTR %; VADD $V VALUES 2 ? ? c; VSETATTR $V c ?; VREM $V a",
+        "FT.SUGADD $U a 1 PAYLOAD %; FT.SUGADD $U B ? INCR; FT.SUGADD $U c ? PAYLOAD !; FT.SUGADD $U ! ?; FT.SUGDEL $U !",
     ];
 
     public SimulatedSlotRouter Router { get; } = new(deployment, random.Fork());
@@ -81,7 +82,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     private void Act()
     {
         if (deployment.ClientsStop) return;
-        if (deployment.Plan.UsesModuleTypes && deployment.Stores[0].Data?.Level is not >= FeatureLevel.V6)
+        if (deployment.Plan.UsesModuleTypes && deployment.Stores[0].Data?.Level is not >= FeatureLevel.V7)
         {
             ScheduleNext();
             return;

@@ -8,20 +8,20 @@ using AkkaKv.Verification;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// A register in a JSON document, a filter or a sketch. Documents are split, and filters and counters have several chunks. The register is
-/// one item, so every answer is exact. Its value is read with the type's own commands.
+/// A register in a JSON document, a filter, a sketch or a suggestion dictionary. Documents are split, and filters and counters have several
+/// chunks. The register is one item, so every answer is exact. Its value is read with the type's own commands.
 /// </summary>
 internal abstract class ModuleRegister : Register
 {
     /// <summary>The letters of the kinds, see <see cref="Register.Of"/>.</summary>
-    public const string Kinds = "jqbcitd";
+    public const string Kinds = "jqbcitdu";
 
     private const string Entry = "item";
 
     private static readonly ModuleRegister[] ByKind =
     [
         new MemberRegister(), new ArrayRegister(), new BloomRegister(), new CuckooRegister(), new CountMinRegister(), new TopKRegister(),
-        new TDigestRegister(),
+        new TDigestRegister(), new SuggestionRegister(),
     ];
 
     /// <summary>The Lua statements that create the key <c>k</c>.</summary>
@@ -153,6 +153,23 @@ internal abstract class ModuleRegister : Register
 
         protected override string[] Command(OperationKind kind, string name, string value, string? expected) =>
             [kind == OperationKind.Delete ? "CF.DEL" : "CF.ADDNX", name, Entry];
+    }
+
+    /// <summary>The payload of the last suggestion in a dictionary. It is read by a misspelled prefix.</summary>
+    private sealed class SuggestionRegister : ModuleRegister
+    {
+        protected override string Creation => "for i = 1, 4 do redis.call('ft.sugadd', k, i, i, 'payload', ('.'):rep(700)) end";
+
+        public override OperationKind Choose(int number, bool wasSeen) => number < 2 ? OperationKind.Delete : OperationKind.Set;
+
+        public override string? OutputOf(OperationKind kind, RespValue reply) =>
+            kind == OperationKind.Set && !reply.IsError ? "OK" : base.OutputOf(kind, reply);
+
+        protected override string? ValueOf(Item item) =>
+            Read(item, "FT.SUGGET _ ITM FUZZY WITHPAYLOADS").Items is [_, var payload] ? payload.Text : null;
+
+        protected override string[] Command(OperationKind kind, string name, string value, string? expected) =>
+            kind == OperationKind.Delete ? ["FT.SUGDEL", name, Entry] : ["FT.SUGADD", name, Entry, "1", "INCR", "PAYLOAD", value];
     }
 
     /// <param name="query">The command that returns the count, as an array of one element.</param>

@@ -42,7 +42,7 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         var isHomeUsable = cluster.Servers[home].IsUp && (!cluster.IsHealed || cluster.Members.Contains(cluster.Servers[home]));
         var ordinal = isHomeUsable && random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
         _server = cluster.Servers[ordinal];
-        if (!_server.IsUp || _server.IsPaused || (cluster.Plan.UsesModuleTypes && _server.Replica!.State.Level < FeatureLevel.V6))
+        if (!_server.IsUp || _server.IsPaused || (cluster.Plan.UsesModuleTypes && _server.Replica!.State.Level < FeatureLevel.V7))
         {
             ScheduleNext();
             return;

@@ -27,6 +27,7 @@ internal static class Values
         ["cms"] = ["cms1", "cms2", "cms1", "cms2", "cms3"],
         ["topk"] = ["topk1", "topk1", "topk2"],
         ["tdigest"] = ["tdigest1", "tdigest2", "tdigest1", "tdigest2", "tdigest3"],
+        ["sug"] = ["sug1", "sug1", "sug2"],
         ["vset"] = ["vset1", "vset1", "vset2", "vset3", "vset4"],
         ["doc"] = ["doc1", "doc1", "doc2"],
         ["sortable"] = ["list1", "list2", "set1", "zset1"],

@@ -77,6 +77,8 @@ internal static class OneOfEach
         "VADD key REDUCE 1 VALUES 2 1.5 5 value CAS Q8 EF 5 SETATTR {} M 16", "VREM key value", "VSETATTR key value {}", "VCARD key",
         "VGETATTR key value", "VISMEMBER key value", "VEMB key value RAW", "VDIM key", "VINFO key", "VRANDMEMBER key 5", "VRANGE key - + 5",
         "VSIM key ELE value WITHSCORES WITHATTRIBS COUNT 5 EPSILON 0.5 EF 5 FILTER .a>1 FILTER-EF 5 TRUTH", "VLINKS key value WITHSCORES",
+        "FT.SUGADD key value 1.5 INCR PAYLOAD value", "FT.SUGGET key value FUZZY MAX 5 TRIM WITHSCORES WITHPAYLOADS",
+        "FT.SUGDEL key value", "FT.SUGLEN key",
         "JSON.SET key $ {\"a\":[1.5]} NX FPHA FP32", "JSON.GET key INDENT - $..a", "JSON.MGET key other $.a", "JSON.MSET key $ 1 other $ 2",
         "JSON.MERGE key $ {}", "JSON.DEL key $.a", "JSON.FORGET key", "JSON.CLEAR key $.*", "JSON.ARRLEN key .a",
         "JSON.ARRINDEX key $ 1 0 5", "JSON.OBJLEN key", "JSON.OBJKEYS key $", "JSON.STRLEN key $.a", "JSON.TYPE key $", "JSON.RESP key",

@@ -16,4 +16,5 @@ public enum ItemType : byte
     TopK,
     TDigest,
     VectorSet,
+    Suggestions,
 }

@@ -378,6 +378,8 @@ const readers = {
   hash: key => [['HLEN', key], ['HSCAN', key, '0', 'COUNT', '100'], ([, items]) => pairs(items), 'fields'],
   stream: key => [['XLEN', key], ['XREVRANGE', key, '+', '-', 'COUNT', '100'],
     items => items.map(([id, fields]) => [id, pairs(fields).map(pair => pair.join(' ')).join('\n')]), 'entries, newest first'],
+  trietype0: key => [['FT.SUGLEN', key], ['FT.SUGGET', key, '', 'MAX', '100'],
+    items => items.map(item => [item]), 'suggestions, best first'],
   vectorset: key => [['VCARD', key], ['VRANGE', key, '-', '+', '100'], items => items.map(item => [item]), 'elements, by name'],
 };
 

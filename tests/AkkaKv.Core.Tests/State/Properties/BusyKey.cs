@@ -41,6 +41,7 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
         ItemType.TopK => ["TOPK.ADD $ e@", "TOPK.INCRBY $ e? ?"],
         ItemType.TDigest => ["TDIGEST.ADD $ ?"],
         ItemType.VectorSet => ["VADD $ VALUES 2 ? # e@", "VADD $ VALUES 2 # ? e? SETATTR ?", "VSETATTR $ e? ?", "VREM $ e?"],
+        ItemType.Suggestions => ["FT.SUGADD $ E@ 1?", "FT.SUGADD $ e? 1# INCR PAYLOAD ?", "FT.SUGDEL $ e?"],
         _ =>
         [
             "XADD $ @-1 f ?", $"XADD $ MAXLEN {size} @-1 f ?", "XDEL $ ?-1", "XGROUP CREATE $ g# 0", "XGROUP CREATE $ g# 0",
@@ -79,9 +80,10 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
             ItemType.TopK => ("TOPK.ADD $", " e@"),
             ItemType.TDigest => ("TDIGEST.ADD $", " @ ? ? ? ? ? ? ? ? ?"),
             ItemType.VectorSet => ("VADD $", " VALUES 2 ? ? e@"),
+            ItemType.Suggestions => ("FT.SUGADD $", " e@ 1?"),
             _ => ("XADD $", " @-1 f ?"),
         };
-        var batch = type is ItemType.Stream or ItemType.VectorSet ? 1 : 100;
+        var batch = type is ItemType.Stream or ItemType.VectorSet or ItemType.Suggestions ? 1 : 100;
         while (_nextId < size) Assert.NotEqual('-', run(Expand(command + string.Concat(Enumerable.Repeat(element, batch))))[0]);
 
         // Only the hashed form is patched, and one long name converts a value to it for good.

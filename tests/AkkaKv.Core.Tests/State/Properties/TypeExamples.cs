@@ -42,6 +42,11 @@ internal static class TypeExamples
             .. Enumerable.Range(1, 2100).Select(static i => $"VADD key0 VALUES 2 0 {i} e{i} SETATTR {{\"n\":{i}}}"),
             $"VADD key1 VALUES 1 1 a SETATTR {new string('x', 300_000)}",
         ],
+        (ItemType.Suggestions, false) =>
+        [
+            "FT.SUGADD key0 Zero 2 PAYLOAD a\0b", "FT.SUGADD key0 Zero -2 INCR", "FT.SUGADD key0 zero 1e300", "FT.SUGADD key1 a\0b -1e-44",
+            $"FT.SUGADD key1 {new string('\u00FF', 255)} 0.1", $"FT.SUGADD key2 a 1 PAYLOAD {new string('x', 300_000)}",
+        ],
         _ => [],
     };
 
