@@ -79,7 +79,7 @@ public sealed class SuggestionTests
     [InlineData("Soße", "soẞe")]
     [InlineData("καρπός", "ΚΑΡΠΌΣ")]
     [InlineData("İncir", "in")]
-    [InlineData("🍐 Pear", "🍐 p")]
+    [InlineData("🍐Pear", "🍐p")]
     public void Letter_case_is_ignored_and_kept(string text, string prefix) =>
         Transcript.Verify(_log, $"FT.SUGADD s {Utf8(text)} 1 = 1\nFT.SUGGET s {Utf8(prefix)} = [{text}]");
 
