@@ -57,22 +57,21 @@ public sealed class SearchCommandTests : IDisposable
     [Theory]
     [InlineData("own", "[total_results, 1, results, [[n, 7]], warnings, [], execution_time, ")]
     [InlineData("alias", "NOPERM User does not have")]
-    public void Hybrid_query_checks_permissions_alone_and_in_what_only_reads(string index, string expected)
+    public void Hybrid_query_checks_permissions_alone_and_in_a_transaction_that_only_reads(string index, string expected)
     {
         var query = $"FT.HYBRID {index} SEARCH * VSIM @v AAAA LOAD 1 @n";
         Do(_client, "FT.ALTER own SCHEMA ADD v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2", "HSET own:1 n 7 v AAAA");
         Do(_client, "ACL SETUSER ada on nopass +@read +@transaction +eval_ro %R~own:*");
-        Do(_client, "SCRIPT LOAD return(redis.pcall(unpack(ARGV)))"); // The first call of an unknown script goes through the log.
         using var user = new ProcessorClient(_fixture.Context);
         Do(user, "AUTH ada any");
 
-        string[] replies =
-        [
-            Do(user, query), Do(user, "MULTI", query, "EXEC"), Do(user, "EVAL_RO return(redis.pcall(unpack(ARGV))) 0 " + query),
-            Do(user, "HELLO 3", "MULTI", query, "EXEC"),
-        ];
+        string[] replies = [Do(user, query), Do(user, "MULTI", query, "EXEC"), Do(user, "HELLO 3", "MULTI", query, "EXEC")];
 
         Assert.All(replies, reply => Assert.Contains(expected, reply, StringComparison.Ordinal));
+
+        // Every script of a restricted user goes through the log.
+        var inScript = Do(user, "EVAL_RO return(redis.pcall(unpack(ARGV))) 0 " + query);
+        Assert.StartsWith("-ERR FT.HYBRID is not allowed in a script", inScript, StringComparison.Ordinal);
     }
 
     [Fact]
