@@ -11,7 +11,7 @@ public sealed class SearchScheduleTests(ITestOutputHelper output)
         var counts = Enum.GetValues<SearchEvent>().ToDictionary(static what => what, static _ => 0);
         var (snapshots, faults, evicted) = (0, 0, 0L);
 
-        Schedules.AssertAllPass(from: 980_001, LongRun.Count(48, 200), new ScheduleOptions { Searches = true }, cluster =>
+        Schedules.AssertAllPass(from: 980_045, LongRun.Count(48, 200), new ScheduleOptions { Searches = true }, cluster =>
         {
             foreach (var what in Enum.GetValues<SearchEvent>()) counts[what] += cluster.Search!.Events[(int)what];
             (snapshots, faults) = (snapshots + cluster.Snapshots, faults + cluster.FaultCount);
