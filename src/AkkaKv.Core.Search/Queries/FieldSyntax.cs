@@ -48,7 +48,7 @@ internal readonly record struct FieldSyntax(IndexField? Field, int Start, bool I
         reader.Expect("{"u8);
         do
         {
-            var (start, tag) = (reader.At, WordSyntax.ReadTag(ref reader, Field?.Is(FieldOptions.CaseSensitive) == true));
+            var (start, tag) = (reader.At, TagSyntax.Read(ref reader, Field?.Is(FieldOptions.CaseSensitive) == true));
             if (tag is { Kind: PatternKind.Exact, Text: [] } && Field?.Is(FieldOptions.IndexEmpty) == false)
                 reader.FailAt(start, "Syntax error", NeedsIndexEmpty);
             tags.Add(new TagNode(field, tag));

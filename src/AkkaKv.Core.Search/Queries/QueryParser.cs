@@ -28,6 +28,7 @@ internal ref struct QueryParser
 
     /// <summary>The fields in which words are looked for.</summary>
     private List<IndexField> _scope;
+    private bool _isInField;
     private int _depth;
 
     /// <summary>The last offset that no attributes follow. Nested clauses end together, and must not all scan what is after them.</summary>
@@ -41,6 +42,10 @@ internal ref struct QueryParser
     }
 
     private readonly bool IsLegacy => _options.Dialect == 1;
+
+    /// <summary>As in Redis, only a field that the query names must have INDEXEMPTY.</summary>
+    private readonly bool AllowsEmptyWord =>
+        (!_isInField && _reader.Features.HasCorrectedQueries) || _scope.Exists(static one => one.Is(FieldOptions.IndexEmpty));
 
     /// <summary>Returns the error reply, or null.</summary>
     public static string? Parse(
@@ -153,7 +158,7 @@ internal ref struct QueryParser
         var stemmer = _options.IsVerbatim ? null : Stemmer.Of(_options.Language ?? _definition.Language, _definition.Rules);
         var patterns = WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords, stemmer, out var isPhrase);
         if (patterns is null) return new OrNode([]);
-        if (patterns is [{ Kind: PatternKind.Exact, Text: [] }] && !scope.Exists(static field => field.Is(FieldOptions.IndexEmpty)))
+        if (patterns is [{ Kind: PatternKind.Exact, Text: [] }] && !AllowsEmptyWord)
             _reader.FailAt(start, "Syntax error", FieldSyntax.NeedsIndexEmpty);
         var words = patterns.ConvertAll<QueryNode>(pattern => new WordNode(scope, pattern));
         var proximity = isPhrase ? Proximity.Phrase : _options.Proximity;
@@ -183,12 +188,13 @@ internal ref struct QueryParser
         if (fields.Count == 1 && _reader.Peek() == '[') return syntax.ReadRange(ref _reader);
         if (fields.Count == 1 && _reader.Peek() == '{') return syntax.ReadTags(ref _reader);
 
-        var outer = _scope;
+        var outer = (_scope, _isInField);
+        _isInField = true;
         _scope = [.. fields.Distinct().Where(field => field?.Kind == FieldKind.Text).OfType<IndexField>()];
         foreach (var field in fields) new FieldSyntax(field, start, IsLegacy).Require(ref _reader, FieldKind.Text);
         if (_options.InFields is { } allowed) _scope.RemoveAll(field => !allowed.Contains(field));
         var node = IsLegacy ? ReadOr() : ReadUnary();
-        _scope = outer;
+        (_scope, _isInField) = outer;
         return node;
     }
 }

@@ -37,6 +37,8 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, T
     /// <summary>They do not affect tokens, so a name may have any character outside ASCII. A word is split once it is taken.</summary>
     public readonly TextRules Rules => rules;
 
+    public readonly int Dialect => options.Dialect;
+
     /// <summary>The offset of the next character.</summary>
     public int At { get; private set; }
 

@@ -27,7 +27,7 @@ internal sealed record TermPattern(PatternKind Kind, byte[] Text)
     /// <summary>Set if an exact term is a word that also stands for its other forms.</summary>
     public Stemmer? Stemmer { get; init; }
 
-    /// <summary>A tag from a parameter with its backslashes, which may be no escapes, as in a path; null if none was removed.</summary>
+    /// <summary>A tag with its backslashes, which may be no escapes, as in a path; null if none was removed.</summary>
     public byte[]? Literal { get; init; }
 
     /// <summary>The start that all matching terms have.</summary>

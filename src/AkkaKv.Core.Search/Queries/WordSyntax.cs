@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Search;
 
-/// <summary>Parses what a query looks for in TEXT and TAG fields.</summary>
+/// <summary>Parses what a query looks for in TEXT fields, and the patterns that tags have too.</summary>
 internal static class WordSyntax
 {
     private const int DistanceMax = 3;
@@ -46,34 +46,15 @@ internal static class WordSyntax
         return (isPhrase && terms is []) || (isParameter && patterns is []) ? null : patterns;
     }
 
-    /// <summary>
-    /// Takes one of the tags between braces. Redis refuses or drops some punctuation that is not escaped; here it is part of the tag.
-    /// </summary>
-    public static TermPattern ReadTag(ref QueryReader reader, bool keepsCase)
-    {
-        reader.CountTerm();
-        reader.SkipSpace();
-        if (TryReadWildcard(ref reader, keepsCase) is { } wildcard) return wildcard;
-        var isSuffix = reader.TryTakeAdjacent("*"u8);
-        var isParameter = reader.Rest.StartsWith((byte)'$');
-        var text = reader.IsAtQuote ? Words.Unescape(reader.TakeQuoted())
-            : isParameter ? reader.TakeParameter()
-            : ReadBareTag(ref reader);
-        var plain = isParameter ? UnescapeParameter(reader, text) : text;
-        var pattern = PatternOf(Terms.Of(plain, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
-        return plain.Length < text.Length && reader.Budget.Allocate(Terms.BytesMax(text.Length))
-            ? pattern with { Literal = Terms.Of(text, keepsCase) }
-            : pattern;
-    }
-
-    private static TermPattern PatternOf(byte[] term, bool isSuffix, bool isPrefix) =>
+    public static TermPattern PatternOf(byte[] term, bool isSuffix, bool isPrefix) =>
         new(isSuffix ? (isPrefix ? PatternKind.Infix : PatternKind.Suffix) : isPrefix ? PatternKind.Prefix : PatternKind.Exact, term);
 
-    /// <summary>Takes <c>w'glob'</c> or <c>w'$parameter'</c>, which may be inside double quotes.</summary>
-    private static TermPattern? TryReadWildcard(ref QueryReader reader, bool keepsCase)
+    /// <summary>Takes <c>w'glob'</c> or <c>w'$parameter'</c>, which may be inside double quotes, or <c>w"glob"</c>.</summary>
+    public static TermPattern? TryReadWildcard(ref QueryReader reader, bool keepsCase)
     {
         var isQuoted = reader.Rest.StartsWith("\"w'"u8);
-        if (!isQuoted && !reader.Rest.StartsWith("w'"u8)) return null;
+        var hasDoubleQuotes = reader.Features.HasCorrectedQueries && reader.Dialect > 1 && reader.Rest.StartsWith("w\""u8);
+        if (!isQuoted && !hasDoubleQuotes && !reader.Rest.StartsWith("w'"u8)) return null;
         reader.Take(isQuoted ? 2 : 1);
         var glob = reader.TakeQuoted();
         if (reader.Features.HasCorrectedQueries && glob is [(byte)'$', .. var name] && reader.FindParameter(name) is { } value)
@@ -136,23 +117,6 @@ internal static class WordSyntax
 
         var isEmpty = reader.Features.HasCorrectedQueries ? text.IsEmpty : terms is [];
         return isEmpty ? [[]] : terms;
-    }
-
-    /// <summary>The tag ends before the spaces, and the one asterisk, that precede a bar or a brace.</summary>
-    private static ReadOnlySpan<byte> ReadBareTag(scoped ref QueryReader reader)
-    {
-        var rest = reader.Rest;
-        var (length, before) = (0, 0);
-        for (var at = 0; at < rest.Length && rest[at] is not ((byte)'|' or (byte)'}' or (byte)'{'); at++)
-        {
-            if (rest[at] <= ' ') continue;
-            before = rest[at] == '*' ? at : -1;
-            if (rest[at..] is [(byte)'\\', _, ..]) at++;
-            length = at + 1;
-        }
-
-        if (length == 0 || before == 0) reader.Fail("expected a tag");
-        return length == 0 || before == 0 ? [] : Words.Unescape(reader.Take(before > 0 ? before : length));
     }
 
     private static int LengthOfWord(ReadOnlySpan<byte> text) => Math.Max(Words.LengthAt(text), NumberLength(text));

@@ -39,6 +39,32 @@ public sealed class QueryLexerTests
     [InlineData("@e:\"\"", "[1, b]", "[1, b]")]
     public void Phrase_of_punctuation_matches_nothing(string query, string current, string old) => Check(query, "unused", current, old);
 
+    [Theory]
+    [InlineData("@g:{$p 2}", "7f-b", "[1, a]", Refused)]
+    [InlineData(@"@g:{7f\-b $p }", "2", "[1, a]", "[0]")]
+    [InlineData("@g:{$p | x $5}", "$50", "[1, b]", "[1, b]")]
+    [InlineData("@g:{\"7f-b $p\"}", "2", "[0]", "[0]")]
+    public void Parameter_may_be_one_word_of_a_tag(string query, string value, string current, string old) =>
+        Check(query, value, current, old);
+
+    [Fact]
+    public void Backslash_before_a_letter_may_be_part_of_a_tag() => Check("""@g:{"\\\\host\share"}""", "unused", "[1, b]", "[0]");
+
+    [Fact]
+    public void Wildcard_may_have_double_quotes() => Check("""w"p?a*" @g:{w"$p"}""", "7*2", "[1, a]", "[0]");
+
+    [Theory]
+    [InlineData(FeatureLevel.V7, "total_results, 0")]
+    [InlineData(FeatureLevel.V6, Refused)]
+    public void Empty_word_is_an_error_only_in_a_named_field(int level, string expected)
+    {
+        var store = new SearchStore(TestLog.AtLevel(level));
+        store.Do("FT.CREATE i SCHEMA t TEXT");
+
+        Assert.Contains(expected, store.Do("FT.SEARCH i @t:x|''|$p PARAMS 2 p `` DIALECT 2"));
+        Assert.StartsWith(Refused, store.Do("FT.SEARCH i @t:'' DIALECT 2"));
+    }
+
     private static void Check(string query, string parameter, string current, string old)
     {
         foreach (var (level, expected) in new[] { (FeatureLevel.Current, current), (FeatureLevel.V6, old) })
