@@ -38,8 +38,8 @@ internal sealed record Mutant(string Name, string? Violation = null)
     /// <summary>Returns what a query takes its graph to contain, given the truth and the query's own tree.</summary>
     public Func<GraphVersion, Tree, GraphVersion>? MisreadGraph { get; init; }
 
-    /// <summary>Returns the FT.HYBRID that a server executes, given the one that its client has sent.</summary>
-    public Func<string[], string[]>? MisreadHybrid { get; init; }
+    /// <summary>Returns the query that a server executes, given the one that its client has sent.</summary>
+    public Func<string[], string[]>? MisreadQuery { get; init; }
 
     /// <summary>Wraps the disk that the storage layer uses.</summary>
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;

@@ -32,6 +32,10 @@ internal static class SearchMutants
             FirstSeed = 4,
         },
         Of("a running query reads current documents", "R34: wrong content") with { BeforeQuery = ForgetSupersededDocuments },
+        Of("a query takes __key for a field", "R34: wrong columns") with
+        {
+            MisreadQuery = static command => [.. command.Select(static argument => argument == "__key" ? "absent" : argument)],
+        },
         Of("a transaction's second query sees a later instant") with { OpensSecondQueryLate = true, FirstSeed = 3 },
         Of("a query in the log goes by its server's heap", Divergence, SearchWorkload.SmallHeapBytes) with
         {
@@ -55,7 +59,7 @@ internal static class SearchMutants
         Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 9 },
         Of("a hybrid query ignores the filter of its neighbours", "R34: wrong keys of a hybrid query") with
         {
-            MisreadHybrid = static command => [.. command.Select((argument, at) => at > 0 && command[at - 1] == "FILTER" ? "*" : argument)],
+            MisreadQuery = static command => [.. command.Select((argument, at) => at > 0 && command[at - 1] == "FILTER" ? "*" : argument)],
         },
     ];
 

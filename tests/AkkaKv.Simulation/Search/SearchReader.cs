@@ -118,7 +118,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     {
         if (History.WithVectorsAt(index) is not { } documents) return;
         var query = new HybridQuery(_query.Schema, new Prng((ulong)(index.Value + _queries)));
-        var command = Cluster.Mutant.MisreadHybrid?.Invoke(query.Command) ?? query.Command;
+        var command = Cluster.Mutant.MisreadQuery?.Invoke(query.Command) ?? query.Command;
         using var written = new ReplyWriter();
         TestCommands.Find(command[0]).TryReadPinned(RandomCommands.ArgumentsOf(command), opened, written, environment);
         var reply = Parse(written);
@@ -136,7 +136,8 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         Cluster.Mutant.BeforeQuery?.Invoke(opened.Index!);
         var misread = version is null ? null : Cluster.Mutant.MisreadGraph?.Invoke(version, opened.Index!.Content![field!]);
         if (misread is not null) SearchMutants.VersionOf(graph!) = misread;
-        Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
+        var command = Cluster.Mutant.MisreadQuery?.Invoke(_query.Command) ?? _query.Command;
+        Search.TryReadPinned(RandomCommands.ArgumentsOf(command), opened, reply, environment);
         if (misread is not null) SearchMutants.VersionOf(graph!) = version;
         return Parse(reply);
     }
