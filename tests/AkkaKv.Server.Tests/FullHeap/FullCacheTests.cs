@@ -22,12 +22,12 @@ public sealed class FullCacheTests : ProcessTestBase
         Fill(client);
 
         var overwritten = BeginBackup(client);
-        Fill(client);
+        Fill(client, overwritten);
         Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", overwritten), StringComparison.Ordinal);
 
         var flushed = BeginBackup(client);
         client.Require("FLUSHALL");
-        Fill(client);
+        Fill(client, flushed);
         Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", flushed), StringComparison.Ordinal);
 
         Assert.Equal($"-{MemoryErrors.Command}", client.Do("SET", "long", new string('v', 60 << 20)));
@@ -44,10 +44,17 @@ public sealed class FullCacheTests : ProcessTestBase
     }
 
     /// <summary>Writes somewhat more than fits, with values of varied lengths.</summary>
-    private static void Fill(RawClient client)
+    /// <param name="backup">A backup of which one chunk is read now and then, so that it does not expire on a slow machine.</param>
+    private static void Fill(RawClient client, string? backup = null)
     {
+        var readAt = Environment.TickCount64;
         foreach (var keys in Enumerable.Range(0, Keys).Chunk(100))
+        {
             client.RequireAll([.. keys.Select(static key => new[] { "SET", $"k{key}", new string('v', 4_000 + (key * 37 % 8_000)) })]);
+            if (backup is null || Environment.TickCount64 - readAt < 10_000) continue;
+            client.Do("BACKUP", "NEXT", backup);
+            readAt = Environment.TickCount64;
+        }
     }
 
     /// <summary>Starts a backup, reads its first chunk, and returns its number.</summary>
