@@ -60,8 +60,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
-        if (x.IsInLog && !RunsInLog)
-            return $"ERR {Name.ToUpperInvariant()} is not allowed in a script or transaction that writes or is slow; send it by itself";
+        // Even a read-only script often goes through the log, and must not work only sometimes.
+        if (!RunsInLog && (x.IsInLog || x.IsInScript))
+            return $"ERR {Name.ToUpperInvariant()} is not allowed in a script, or in a transaction that writes or scans; send it by itself";
 
         // Arguments are parsed as numbers or converted to lower case, which takes far longer than copying them.
         for (var i = 1; i < x.Count; i++) budget.Visit(x[i].Length);

@@ -29,8 +29,8 @@ internal sealed class BaseModule : Module
         new ShardAbandon(), new ShardAbort(), new ShardAdd(), new ShardAppend(), new ShardCancel(), new ShardConfigure(), new ShardCreate(),
         new ShardDefer(), new ShardDefine(), new ShardDescribe(), new ShardDiscard(), new ShardDissolve(), new ShardExport(),
         new ShardFinish(), new ShardFreeze(), new ShardImport(), new ShardJoin(), new ShardLearn(), new ShardLeave(), new ShardLevel(),
-        new ShardReached(),
-        new ShardMove(), new ShardOffer(), new ShardOwn(), new ShardPurge(), new ShardRebalance(), new ShardRecipients(),
+        new ShardMove(), new ShardOffer(), new ShardOwn(), new ShardPurge(), new ShardReached(), new ShardRebalance(),
+        new ShardRecipients(),
         new ShardRelease(), new ShardRemove(), new ShardReplace(), new ShardSeal(), new ShardShare(), new ShardStop(), new ShardTakeOver(),
         new ShardVersion(),
     ];

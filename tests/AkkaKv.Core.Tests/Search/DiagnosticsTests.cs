@@ -69,7 +69,7 @@ public sealed class DiagnosticsTests
     [InlineData("FT.EXPLAIN i *")]
     [InlineData("FT.PROFILE i SEARCH QUERY *")]
     public void Diagnostics_do_not_run_in_the_log(string line) =>
-        Assert.Contains("is not allowed in a script or transaction", _store.Do(line), StringComparison.Ordinal);
+        Assert.Contains("is not allowed in a script, or in a", _store.Do(line), StringComparison.Ordinal);
 
     [Fact]
     public void Default_dialect_applies_in_the_log_and_outside_it_unless_the_query_names_one()

@@ -127,7 +127,7 @@ public sealed class HybridTests
 
     [Fact]
     public void Query_does_not_run_in_the_log() =>
-        Assert.Contains("is not allowed in a script or transaction", _store.Do(Command("SEARCH * VSIM @v $q")), StringComparison.Ordinal);
+        Assert.Contains("is not allowed in a script, or in a", _store.Do(Command("SEARCH * VSIM @v $q")), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(false, "")]

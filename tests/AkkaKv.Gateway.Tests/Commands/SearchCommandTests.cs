@@ -69,7 +69,6 @@ public sealed class SearchCommandTests : IDisposable
 
         Assert.All(replies, reply => Assert.Contains(expected, reply, StringComparison.Ordinal));
 
-        // Every script of a restricted user goes through the log.
         var inScript = Do(user, "EVAL_RO return(redis.pcall(unpack(ARGV))) 0 " + query);
         Assert.StartsWith("-ERR FT.HYBRID is not allowed in a script", inScript, StringComparison.Ordinal);
     }

@@ -139,8 +139,8 @@ public sealed class EveryRouteTests
         if (step.Command is not { } command || client.State.IsSubscriber || client.State.Transaction is not null)
             return client.Execute(step.Request);
 
-        var isLogged = route.HasFlag(Sent.InScript) || route.HasFlag(Sent.InMulti | Sent.AfterWrite);
-        if (isLogged && command is SearchCommand { RunsInLog: false })
+        var mayBeLogged = (route & (Sent.InScript | Sent.InReadOnlyScript)) != 0 || route.HasFlag(Sent.InMulti | Sent.AfterWrite);
+        if (mayBeLogged && command is SearchCommand { RunsInLog: false })
             return client.Execute(step.Request);
 
         // As in Redis, scripts have their own error for a wrong number of arguments.
