@@ -28,8 +28,10 @@ internal sealed class SearchQuery
         switch (random.Next(4))
         {
             case 0:
-                (_rowsMax, _rank) = (1 + random.Next(4), static document => document.Number ?? double.PositiveInfinity);
-                options = ["SORTBY", "number"];
+                _rowsMax = 1 + random.Next(4);
+                var isDescending = _rowsMax % 2 == 0;
+                _rank = document => (isDescending ? -document.Number : document.Number) ?? double.PositiveInfinity;
+                options = ["SORTBY", "number", isDescending ? "DESC" : "ASC"];
                 _hasColumns = _isCorrected && !_hasContent;
                 break;
             case 1:

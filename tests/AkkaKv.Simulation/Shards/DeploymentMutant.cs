@@ -83,6 +83,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Scenario = DeploymentScenarios.ShardMissesAChangeOfDefinitions,
         },
         new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
+        new("query forgets the default dialect", "I21: .* had reached") { ForgetsDialect = true, UsesSearch = true, FirstSeed = 2 },
         new("query counts released keys", "I21: a document is counted twice")
         {
             InShards = Mutant.None with { BeforeQuery = SearchMutants.ForgetReleasedSlots },
@@ -148,6 +149,9 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     /// <summary>Returns what a <see cref="PartCollector"/> takes a part for, given the slots that its directory lists there.</summary>
     public Func<RespValue?, SlotSet, RespValue?> MisreadPart { get; init; } = static (reply, _) => reply;
+
+    /// <summary>True if the shards do not learn the default dialect of the server that asks them.</summary>
+    public bool ForgetsDialect { get; init; }
 
     /// <summary>Whether the run has a <see cref="ShardedSearchWorkload"/>.</summary>
     public bool UsesSearch { get; init; }

@@ -18,10 +18,10 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Each reply has the total, and the key and the counter of each document.</summary>
+    /// <summary>Each reply has the total, and the key and the counter of each document. In dialect 1, the first finds none.</summary>
     private static readonly string[] Queries =
     [
-        "FT.SEARCH docs * RETURN 1 n LIMIT 0 99", "FT.AGGREGATE docs * LOAD 2 @__key @n",
+        "FT.SEARCH docs -@n:[-2,-1]|* SORTBY n DESC RETURN 1 n LIMIT 0 99", "FT.AGGREGATE docs * LOAD 2 @__key @n",
         "FT.HYBRID docs SEARCH * VSIM @v AAAA COMBINE RRF 2 WINDOW 99 LOAD 2 @__key @n LIMIT 0 99",
     ];
 
@@ -82,7 +82,9 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
     {
         if (deployment.ClientsStop) return;
         var (store, command) = (deployment.Stores[random.Next(deployment.Stores.Count)], Parse(Queries[random.Next(Queries.Length)]));
-        Ask(new Query(store.PickServer(random), command, _counters.ToDictionary(static one => one.Key, static one => one.Value.Least)));
+        var least = _counters.ToDictionary(static one => one.Key, static one => one.Value.Least);
+        var parts = deployment.Mutant.ForgetsDialect ? new PartCollector() : new PartCollector { DefaultDialect = 2 };
+        Ask(new Query(store.PickServer(random), command, least, parts));
     });
 
     private void Ask(Query query)
@@ -164,10 +166,8 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
     }
 
     /// <param name="Least">The values that the counters had when the query began.</param>
-    private sealed record Query(SimulatedServer? Server, OwnedRequest Command, Dictionary<string, long> Least)
+    private sealed record Query(SimulatedServer? Server, OwnedRequest Command, Dictionary<string, long> Least, PartCollector Parts)
     {
-        public PartCollector Parts { get; } = new();
-
         public int Rounds { get; set; }
     }
 }
