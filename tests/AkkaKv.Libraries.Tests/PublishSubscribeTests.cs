@@ -119,7 +119,8 @@ public sealed class PublishSubscribeTests(LibraryFixture fixture, ITestOutputHel
     private static async Task<ConnectionMultiplexer[]> ConnectToEachAsync(string protocol)
     {
         await LibraryFixture.WaitForAllAsync();
-        return await Task.WhenAll(Servers.Select(server => ConnectionMultiplexer.ConnectAsync($"{server},protocol={protocol}")));
+        var options = $"protocol={protocol},connectTimeout={(int)Wait.Timeout.TotalMilliseconds}";
+        return await Task.WhenAll(Servers.Select(server => ConnectionMultiplexer.ConnectAsync($"{server},{options}")));
     }
 
     private static async Task CloseAsync(ConnectionMultiplexer[] applications)
