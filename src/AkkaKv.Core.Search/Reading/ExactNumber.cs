@@ -1,3 +1,4 @@
+using System.Buffers;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Resp;
@@ -13,6 +14,8 @@ internal static class ExactNumber
     /// <summary>A double preserves any number with this many decimal digits.</summary>
     private const int PreservedDigits = 15;
 
+    private static readonly SearchValues<byte> PlainCharacters = SearchValues.Create("+-.0123456789"u8);
+
     /// <summary>Returns a 64-bit integer in full, and any other number with the fewest digits that identify it.</summary>
     public static byte[] Format(double number)
     {
@@ -26,7 +29,7 @@ internal static class ExactNumber
     {
         var text = stored.Span;
         if (!budget.Visit((2 * Evaluation.ConversionCost) + text.Length) || !FloatText.TryParse(text, out var number)) return stored;
-        if (text.Length <= PreservedDigits || text.ContainsAnyExcept("+-.0123456789"u8)) return Format(number);
+        if (text.Length <= PreservedDigits || text.ContainsAnyExcept(PlainCharacters)) return Format(number);
         if (number == 0) return Format(0);
         return text.Contains((byte)'.') ? stored.TrimEnd((byte)'0').TrimEnd((byte)'.') : stored;
     }

@@ -92,8 +92,21 @@ internal static class LuceneStemmers
         {
             // Some stemmers shorten a doubled digit like a doubled consonant, so that 100 would find 10.
             if (term.Length is 0 or > WordBytesMax || char.IsAsciiDigit((char)term[^1]) || !Utf8.IsValid(term)) return term;
-            var fits = Encoding.UTF8.TryGetBytes(stem(Encoding.UTF8.GetString(term)), buffer, out var length);
+            var fits = Encoding.UTF8.TryGetBytes(StemOf(Encoding.UTF8.GetString(term)), buffer, out var length);
             return fits && length > 0 ? buffer[..length] : term;
+        }
+
+        /// <summary>No word is known to make the library fail, but one in a stored document would end every server at each start.</summary>
+        private string StemOf(string word)
+        {
+            try
+            {
+                return stem(word);
+            }
+            catch (Exception failure) when (failure is IndexOutOfRangeException or ArgumentException)
+            {
+                return word;
+            }
         }
     }
 }
