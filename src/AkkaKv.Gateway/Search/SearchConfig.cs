@@ -31,6 +31,7 @@ internal static class SearchConfig
         ("MINPREFIX", IgnoredNumber("search-min-prefix", "2", min: 1)),
         ("MINSTEMLEN", Fixed("search-min-stem-len", "4")),
         ("MULTI_TEXT_SLOP", Fixed("search-multi-text-slop", "100")),
+        ("ON_OOM", Ignored("search-on-oom", "return", "return, fail or ignore", static text => text is "return" or "fail" or "ignore")),
         ("ON_TIMEOUT", Ignored("search-on-timeout", "return", "return or fail", static text => text is "return" or "fail")),
         ("TIMEOUT", IgnoredNumber("search-timeout", "500", min: 0)),
         ("WORKERS", IgnoredNumber("search-workers", "0", min: 0)),

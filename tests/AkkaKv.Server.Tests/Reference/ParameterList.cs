@@ -7,6 +7,7 @@ internal static class ParameterList
 {
     private const string Threshold = "Changes only what `OBJECT ENCODING` reports.";
     private const string NoEffect = "Is stored, and has no effect.";
+    private const string OnlyDefault = "Accepts only its default.";
     private const string Durable = "Every write is on disk before its reply.";
     private const string Writable = "Every server accepts writes.";
 
@@ -36,6 +37,20 @@ internal static class ParameterList
         ["replica-read-only"] = (Writable, null),
         ["requirepass"] = ("The default user's password, which `CONFIG GET` hides. Set it in a call of its own.", "requirepass"),
         ["save"] = (Durable, null),
+        ["search-bm25std-tanh-factor"] = (OnlyDefault, null),
+        ["search-cursor-max-idle"] = (OnlyDefault, null),
+        ["search-default-dialect"] = ("The dialect of a query without `DIALECT`.", null),
+        ["search-default-scorer"] = (OnlyDefault, null),
+        ["search-max-aggregate-results"] = (NoEffect, null),
+        ["search-max-prefix-expansions"] = (NoEffect, null),
+        ["search-max-search-results"] = (NoEffect, null),
+        ["search-min-prefix"] = (NoEffect, null),
+        ["search-min-stem-len"] = (OnlyDefault, null),
+        ["search-multi-text-slop"] = (OnlyDefault, null),
+        ["search-on-oom"] = (NoEffect, null),
+        ["search-on-timeout"] = (NoEffect, null),
+        ["search-timeout"] = (NoEffect, null),
+        ["search-workers"] = (NoEffect, null),
         ["set-max-intset-entries"] = (Threshold, null),
         ["set-max-listpack-entries"] = (Threshold, null),
         ["set-max-listpack-value"] = (Threshold, null),
