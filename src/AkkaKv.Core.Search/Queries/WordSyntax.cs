@@ -24,6 +24,7 @@ internal static class WordSyntax
     /// <summary>Takes a word, a pattern, a parameter or a phrase, and returns its terms without the stop words.</summary>
     /// <param name="stopWords">Null to ignore none.</param>
     /// <param name="stemmer">Set if a word outside quotes also stands for its other forms.</param>
+    /// <param name="isPhrase">True if the terms must be adjacent: they are in quotes, or only punctuation is between them.</param>
     /// <returns>Null for a phrase or a parameter without words, which matches nothing.</returns>
     public static List<TermPattern>? Read(ref QueryReader reader, StopWords? stopWords, Stemmer? stemmer, out bool isPhrase)
     {
@@ -32,18 +33,20 @@ internal static class WordSyntax
         if (reader.Rest.StartsWith((byte)'%')) return ReadFuzzy(ref reader);
         var isSuffix = reader.TryTakeAdjacent("*"u8);
         var isParameter = reader.Rest.StartsWith((byte)'$');
-        isPhrase = reader.IsAtQuote;
-        var terms = isPhrase ? ReadQuoted(ref reader) : ReadUnquoted(ref reader);
+        var isQuoted = reader.IsAtQuote;
+        var hasSpace = false;
+        var terms = isQuoted ? ReadQuoted(ref reader) : ReadUnquoted(ref reader, out hasSpace);
+        isPhrase = !hasSpace;
         if (isParameter && terms.Count == 1) stopWords = null;
         var (isPrefix, patterns) = (reader.TryTakeAdjacent("*"u8), new List<TermPattern>());
         for (var i = 0; i < terms.Count; i++)
         {
             var pattern = PatternOf(terms[i], isSuffix && i == 0, isPrefix && i == terms.Count - 1);
             if (pattern.Kind != PatternKind.Exact) patterns.Add(pattern);
-            else if (stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { Stemmer = isPhrase ? null : stemmer });
+            else if (stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { Stemmer = isQuoted ? null : stemmer });
         }
 
-        return (isPhrase && terms is []) || (isParameter && patterns is []) ? null : patterns;
+        return (isQuoted && terms is []) || (isParameter && patterns is []) ? null : patterns;
     }
 
     public static TermPattern PatternOf(byte[] term, bool isSuffix, bool isPrefix) =>
@@ -65,8 +68,9 @@ internal static class WordSyntax
     }
 
     /// <summary>Takes a word or a parameter, and splits it at the <see cref="Separators"/>, as a document would be.</summary>
-    private static List<byte[]> ReadUnquoted(ref QueryReader reader)
+    private static List<byte[]> ReadUnquoted(ref QueryReader reader, out bool hasSpace)
     {
+        hasSpace = false;
         var isParameter = reader.Rest.StartsWith((byte)'$');
         var text = isParameter ? reader.TakeParameter() : reader.Take(LengthOfWord(reader.Rest));
         if (text.IsEmpty && !isParameter) reader.Fail("expected a word, a field or '('");
@@ -74,7 +78,9 @@ internal static class WordSyntax
         while (!text.IsEmpty)
         {
             var word = text[..Separators.Find(text, reader.Rules)];
-            text = text[(word.Length + Separators.LengthAt(text[word.Length..], reader.Rules))..];
+            var separator = text.Slice(word.Length, Separators.LengthAt(text[word.Length..], reader.Rules));
+            hasSpace |= Separators.IsSpace(separator);
+            text = text[(word.Length + separator.Length)..];
             if (word.IsEmpty) continue;
             if (terms.Count > 0 && !TryCountWord(ref reader, terms.Count, word.Length)) break;
             terms.Add(Terms.Of(isParameter ? UnescapeParameter(reader, word) : Words.Unescape(word)));
@@ -99,7 +105,7 @@ internal static class WordSyntax
         var distance = 0;
         while (distance < DistanceMax && reader.TryTakeAdjacent("%"u8)) distance++;
         reader.Peek();
-        var terms = ReadUnquoted(ref reader);
+        var terms = ReadUnquoted(ref reader, out _);
         for (var i = 0; i < distance; i++) reader.Expect("%"u8);
         return terms.ConvertAll(term => new TermPattern(PatternKind.Fuzzy, term) { Distance = distance });
     }

@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Enumerates the words of a text as terms. White space and ASCII punctuation other than the underscore end a word, unless a backslash
-/// precedes them. So do the <see cref="Separators"/> of the rules.
+/// precedes them. The <see cref="Separators"/> of the rules always do.
 /// </summary>
 internal ref struct Words(ReadOnlySpan<byte> text, TextRules rules)
 {
@@ -27,7 +27,7 @@ internal ref struct Words(ReadOnlySpan<byte> text, TextRules rules)
         var length = 0;
         while (length < text.Length && (IsLetter(text[length]) || text[length..] is [(byte)'\\', _, ..]))
         {
-            if (text[length] >= 0x80 && Separators.LengthAt(text[length..], rules) > 0) break;
+            if (text[length] is >= 0x80 or (byte)'\\' && Separators.LengthAt(text[length..], rules) > 0) break;
             length += text[length] == '\\' ? 2 : 1;
         }
 

@@ -60,7 +60,8 @@ internal static class SearchConfig
         {
             if (!replies.IsResp3)
                 replies.Array(2);
-            replies.Field(option, parameter.Get(context.Gateway));
+            var value = parameter.Get(context.Gateway);
+            replies.Field(option, value == "-1" ? "unlimited" : value);
         }
     }
 

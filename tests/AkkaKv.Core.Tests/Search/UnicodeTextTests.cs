@@ -24,7 +24,11 @@ public sealed class UnicodeTextTests
     [InlineData("don’t don't $p’", "b c")]
     [InlineData("(we don’t stop)=>{$slop: 0; $inorder: true}", "b c")]
     [InlineData("pear $dash", "")]
-    [InlineData(@"rock\’n $escaped -rock", "c")]
+    [InlineData(@"rock\’n $escaped rock", "c")]
+    [InlineData(@"don\’t", "b c")]
+    [InlineData("pear–fig", "")]
+    [InlineData("pears–plum -plum’pear", "a")]
+    [InlineData("\u200Epear\u2069", "a")]
     [InlineData("@a·b:{x—y} -@a·b:{x}", "a")]
     public void Words_end_at_punctuation_and_spaces_but_names_and_tags_do_not(string query, string keys) =>
         Assert.Equal(keys, _store.Keys(query, @"SCORER DOCSCORE DIALECT 2 PARAMS 6 p’ don’t dash — escaped rock\’n"));
@@ -39,7 +43,7 @@ public sealed class UnicodeTextTests
         var separators = Enumerable.Range(0, 0x110000).Where(Rune.IsValid)
             .Where(static code => Separators.LengthAt(Encoding.UTF8.GetBytes(char.ConvertFromUtf32(code)), TextRules.Unicode) > 0).ToList();
 
-        Assert.Equal((808, 26_102_227), (separators.Count, separators.Sum()));
+        Assert.Equal((821, 26_202_854), (separators.Count, separators.Sum()));
     }
 
     [Fact]

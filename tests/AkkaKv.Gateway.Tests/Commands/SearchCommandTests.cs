@@ -217,6 +217,7 @@ public sealed class SearchCommandTests : IDisposable
     [Theory]
     [InlineData("FT.CONFIG SET default_dialect 3", "CONFIG GET search-default-d*", "[search-default-dialect, 3]")]
     [InlineData("CONFIG SET search-timeout 0", "FT.CONFIG GET timeout", "[[TIMEOUT, 0]]")]
+    [InlineData("CONFIG SET search-max-search-results -1", "FT.CONFIG GET MAXSEARCHRESULTS", "[[MAXSEARCHRESULTS, unlimited]]")]
     [InlineData("FT.CONFIG SET MAXEXPANSIONS 9", "FT.CONFIG GET MAXPREFIXEXPANSIONS", "[[MAXPREFIXEXPANSIONS, 9]]")]
     public void Parameter_has_one_value_under_all_its_names(string set, string get, string expected) =>
         Assert.Equal(("OK", expected), (Do(_client, set), Do(_client, get)));
