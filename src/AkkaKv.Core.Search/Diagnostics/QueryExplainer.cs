@@ -11,15 +11,20 @@ internal sealed class QueryExplainer(IndexDefinition definition, WorkBudget budg
     private const int Copies = 8;
     private const int LineBytes = 64;
 
+    // A line is charged only when it is complete, so the names, terms and keys in it are cut.
+    private const int TextBytesMax = 1024;
+    private const int KeysMax = 100;
+
     private readonly int _textFields = definition.Fields.Count(static field => field.Kind == FieldKind.Text);
     private int _depth;
 
     /// <summary>The lines, with one character for each byte.</summary>
     public List<string> Lines { get; } = [];
 
-    public static string TextOf(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
+    public static string TextOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Length <= TextBytesMax ? Encoding.Latin1.GetString(bytes) : TextOf(bytes[..TextBytesMax]) + "...";
 
-    public static string TextOf(TermPattern pattern) => (pattern.Kind, TextOf(Terms.TextOf(pattern.Text))) switch
+    public static string TextOf(TermPattern pattern) => (pattern.Kind, TextOf(pattern.Text)) switch
     {
         (PatternKind.Prefix, var text) => $"PREFIX{{{text}*}}",
         (PatternKind.Suffix, var text) => $"SUFFIX{{*{text}}}",
@@ -73,7 +78,8 @@ internal sealed class QueryExplainer(IndexDefinition definition, WorkBudget budg
         VectorRangeNode { Distances: var distances } =>
             $"VECTOR {{Vectors that are within {TextOf(distances.Radius)} distance radius from {TextOf(distances)}}}",
         MissingNode missing => $"ISMISSING{{{TextOf(missing.Field.Name)}}}",
-        KeysNode keys => $"IDS {{{string.Concat(keys.Keys.Select(static key => TextOf(key) + ","))}}}",
+        KeysNode { Keys: var keys } =>
+            $"IDS {{{string.Concat(keys.Take(KeysMax).Select(static key => TextOf(key) + ","))}{(keys.Count > KeysMax ? "..." : "")}}}",
         AllNode => "<WILDCARD>",
         _ => "<empty>",
     };

@@ -72,6 +72,16 @@ public sealed class DiagnosticsTests
         Assert.Contains("is not allowed in a script, or in a", _store.Do(line), StringComparison.Ordinal);
 
     [Fact]
+    public void Explanation_cuts_long_terms_and_lists_of_keys()
+    {
+        var text = new string('k', 2_000);
+
+        var reply = _store.Begin(["FT.EXPLAIN", "i", text + "*", "INKEYS", "150", .. Enumerable.Repeat(text, 150)])();
+
+        Assert.InRange(reply.Length, 100_000, 110_000);
+    }
+
+    [Fact]
     public void Default_dialect_applies_in_the_log_and_outside_it_unless_the_query_names_one()
     {
         const string Query = "FT.SEARCH i `-@g:{y} @n:[2 3]` NOCONTENT";
