@@ -139,7 +139,7 @@ internal abstract class IndexQuery(int code, string line, string summary) : Shar
 {
     public sealed override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part)
     {
-        var context = QueryContext.Of(x, index.Listed!, part.DefaultDialect);
+        var context = QueryContext.Of(x, index.Listed!, part.Context);
         return WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Context = context }, part);
     }
 

@@ -16,9 +16,9 @@ internal sealed record QueryContext(Features Features, int DefaultDialect)
     /// <summary>Null unless FT.PROFILE runs the query.</summary>
     public QueryProfiler? Profiler { get; init; }
 
-    /// <param name="dialect">The default of the client's server, for a query of several shards; null for that of this store.</param>
-    public static QueryContext Of(in Execution x, ListedIndex index, int? dialect = null) =>
-        new(x.Features, dialect ?? (int)x.Settings[SearchModule.DefaultDialect])
+    /// <param name="agreed">The level and the dialect that all shards use for this query; null for those of this store.</param>
+    public static QueryContext Of(in Execution x, ListedIndex index, QueryContext? agreed = null) =>
+        new(agreed?.Features ?? x.Features, agreed?.DefaultDialect ?? (int)x.Settings[SearchModule.DefaultDialect])
         {
             Local = x.Read.Local,
             Counters = x.Read.Local is null ? null : index.Index.Counters,

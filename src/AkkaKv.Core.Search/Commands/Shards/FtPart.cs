@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Search.Commands;
 /// with those slots. Only the server of a client sends this, after it has checked the permissions, and it never enters a log.
 /// </summary>
 internal sealed class FtPart() : IndexRead(
-    652, "FT._PART index digest slots <QUICK|FULL> [DIALECT dialect] command [argument ...]",
+    652, "FT._PART index digest slots <QUICK|FULL> [CONTEXT level dialect] command [argument ...]",
     "Returns this shard's part of the result of a query.",
     CommandFlags.Composed | CommandFlags.Unlisted | CommandFlags.NoScript | CommandFlags.NoMulti)
 {
@@ -29,9 +29,10 @@ internal sealed class FtPart() : IndexRead(
 
     private const int QuickMemoryBytesMax = 4 * 1024 * 1024;
     private const int LimitsAt = 4;
+    private const int QueryAt = 2;
 
     /// <param name="command">The client's command, which may name the index by an alias.</param>
-    public static OwnedRequest Request(ListedIndex index, SlotSet slots, int dialect, RequestArguments command)
+    public static OwnedRequest Request(ListedIndex index, SlotSet slots, QueryContext context, RequestArguments command)
     {
         var arguments = new OwnedArguments();
         arguments.Add("FT._PART"u8);
@@ -39,15 +40,25 @@ internal sealed class FtPart() : IndexRead(
         arguments.Add(DigestOf(index));
         arguments.Add(Encoding.ASCII.GetBytes(slots.ToString()));
         arguments.Add("FULL"u8);
-
-        // A shard that still runs 0.3.0 does not know this option.
-        if (dialect != QueryContext.Default.DefaultDialect)
+        byte[] dialect = [(byte)('0' + context.DefaultDialect)];
+        var hasContext = context.Features.HasCorrectedQueries;
+        if (hasContext)
         {
-            arguments.Add("DIALECT"u8);
-            arguments.Add([(byte)('0' + dialect)]);
+            arguments.Add("CONTEXT"u8);
+            arguments.Add(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{context.Features.Level}")));
+            arguments.Add(dialect);
         }
 
-        for (var i = 0; i < command.Count; i++) arguments.Add(command[i]);
+        for (var i = 0; i < command.Count; i++)
+        {
+            arguments.Add(command[i]);
+
+            // At level 6 the default precedes the query's own options, which override it.
+            if (hasContext || i != QueryAt || OperationTable.Find(command) is not (FtSearch or FtAggregate)) continue;
+            arguments.Add("DIALECT"u8);
+            arguments.Add(dialect);
+        }
+
         return new OwnedRequest(arguments.Arguments);
     }
 
@@ -75,7 +86,7 @@ internal sealed class FtPart() : IndexRead(
     private static string? ReadPart(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
         var options = new ArgumentReader(x.Arguments, first: LimitsAt + 1);
-        var dialect = options.TryTake("DIALECT"u8) ? options.TakeInteger(1, QueryOptions.DialectMax) : QueryContext.Default.DefaultDialect;
+        var context = TakeContext(ref options);
         var arguments = x.Arguments.From(x.Count - options.Left);
         if (arguments.Count == 0 || OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
             || SlotSet.Parse(Encoding.ASCII.GetString(x[3])) is not { } wanted)
@@ -90,13 +101,22 @@ internal sealed class FtPart() : IndexRead(
 
         // The keys of arriving slots are in the staging area, which has no index.
         var hasOthers = !slots.Equals(shard.Owned.Union(shard.Leftover));
-        var part = new PartWriter(budget) { Slots = hasOthers ? slots : null, DefaultDialect = (int)dialect };
+        var part = new PartWriter(budget) { Slots = hasOthers ? slots : null, Context = context };
         part.Add(Encoding.ASCII.GetBytes(slots.ToString()));
         if (!slots.IsEmpty && command.WritePart(x, arguments, index, part) is { } error) return error;
         if (part.IsTooLong)
             return $"ERR the part of shard {shard.Id} in the result exceeds {PartWriter.BytesMax} bytes; select fewer documents or fields";
         if (!budget.IsExhausted) x.Reply.Bulk(part.Written);
         return null;
+    }
+
+    /// <summary>A request without a context has the form of 0.3.0, and its part is merged by the rules of level 6.</summary>
+    private static QueryContext TakeContext(ref ArgumentReader options)
+    {
+        if (!options.TryTake("CONTEXT"u8)) return QueryContext.Default with { Features = Features.V6 };
+        var level = options.TakeInteger(FeatureLevel.V7, FeatureLevel.Current);
+        var dialect = options.TakeInteger(1, QueryOptions.DialectMax);
+        return new QueryContext(Features.At((int)level), (int)dialect);
     }
 
     private static byte[] DigestOf(ListedIndex index) => [.. SHA256.HashData(index.Index.Encoded), .. SHA256.HashData(index.Name)];

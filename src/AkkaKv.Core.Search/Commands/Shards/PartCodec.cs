@@ -23,8 +23,8 @@ internal sealed class PartWriter(WorkBudget budget)
     /// <inheritdoc cref="Core.Search.IndexReader.Slots"/>
     public SlotSet? Slots { get; init; }
 
-    /// <summary>The default dialect of the asking server.</summary>
-    public int DefaultDialect { get; init; }
+    /// <summary>The level and the dialect that the asking server has chosen.</summary>
+    public QueryContext Context { get; init; } = QueryContext.Default;
 
     /// <summary>True once the part would have exceeded <see cref="BytesMax"/>. It is then incomplete.</summary>
     public bool IsTooLong { get; private set; }

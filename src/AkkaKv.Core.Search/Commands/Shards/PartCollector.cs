@@ -24,6 +24,10 @@ internal sealed class PartCollector
     private ShardDirectory? _directory;
     private SlotSet _missing = SlotSet.All;
     private long? _waitingSince;
+    private int _level = FeatureLevel.Current;
+
+    /// <summary>The lowest level that has the command.</summary>
+    private int _levelMin;
 
     /// <summary>The end of the last round that added a part, or in which a shard was building the index.</summary>
     private long? _stalledSince;
@@ -33,6 +37,12 @@ internal sealed class PartCollector
 
     /// <summary>The setting of the asking server. All shards use it, so that they read the query alike.</summary>
     public int DefaultDialect { get; init; } = QueryContext.Default.DefaultDialect;
+
+    /// <summary>
+    /// What all parts and their merge go by. A shard that does not know the level replies with a syntax error, and the query starts over
+    /// at the level below.
+    /// </summary>
+    public QueryContext Context => new(Features.At(_level), DefaultDialect);
 
     public bool IsComplete => _missing.IsEmpty;
 
@@ -48,6 +58,7 @@ internal sealed class PartCollector
             var name = Errors.Quote(Index!.Name);
             return !_errors.TryGetValue(shard, out var error) ? $"TRYAGAIN slots of shard {shard} are moving, or it is being replaced"
                 : error is null ? $"TRYAGAIN shard {shard} cannot be reached, and a query needs all shards"
+                : error == Errors.Syntax ? $"ERR shard {shard} runs a release without this command; upgrade all its servers"
                 : error == FtPart.Differs ? $"TRYAGAIN shard {shard} has another definition of the index '{name}' than this server"
                 : error == FtPart.Behind ? $"LOADING the index '{name}' is being built in shard {shard}; FT.INFO shows the progress"
                 : IsWorthAsking(shard) ? $"{error} (in shard {shard})"
@@ -62,7 +73,10 @@ internal sealed class PartCollector
     /// <param name="index">The index that the command now names. If it has changed, the earlier parts are dropped.</param>
     public (OwnedRequest Request, List<int> Shards) BeginRound(ShardDirectory directory, ListedIndex index, RequestArguments command)
     {
-        if (Index is null || !Index.Name.SequenceEqual(index.Name) || !Index.Index.Encoded.SequenceEqual(index.Index.Encoded))
+        _levelMin = OperationTable.Find(command)!.Level;
+        var isTooNew = _level > _levelMin && _errors.ContainsValue(Errors.Syntax);
+        if (isTooNew) _level--;
+        if (isTooNew || Index is null || !Index.Name.SequenceEqual(index.Name) || !Index.Index.Encoded.SequenceEqual(index.Index.Encoded))
         {
             _parts.Clear();
             Index = index;
@@ -74,7 +88,7 @@ internal sealed class PartCollector
         var targets = _directory is null ? [] : ShardsOfMissing(directory.Plan.Goal);
         _directory = directory;
         _errors.Clear();
-        return (FtPart.Request(index, _missing, DefaultDialect, command), [.. Owners.Union(targets)]);
+        return (FtPart.Request(index, _missing, Context, command), [.. Owners.Union(targets)]);
     }
 
     /// <summary>Takes a shard's reply to the request of the current round.</summary>
@@ -129,5 +143,6 @@ internal sealed class PartCollector
 
     /// <summary>Returns false if a shard's error will not pass. Eviction may make room for an index.</summary>
     private bool IsWorthAsking(int shard) => _errors.GetValueOrDefault(shard) is not { } error
-        || error is FtPart.Differs or FtPart.Behind || error.StartsWith("OOM ", StringComparison.Ordinal);
+        || error is FtPart.Differs or FtPart.Behind || error.StartsWith("OOM ", StringComparison.Ordinal)
+        || (error == Errors.Syntax && _level > _levelMin);
 }

@@ -28,7 +28,7 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
         if (x.Read.Parts is { Index: { } index } parts)
         {
             var readers = parts.Open(budget);
-            var input = new MergeInput(index, QueryContext.Of(x, index, parts.DefaultDialect), readers, budget);
+            var input = new MergeInput(index, QueryContext.Of(x, index, parts.Context), readers, budget);
             var error = Authorize(x, index.Index.Definition, budget) ?? (budget.IsExhausted ? null : Merge(ref x, x.Arguments, input));
             return PartReader.FindMalformed(readers) ?? error;
         }
