@@ -110,7 +110,8 @@ internal sealed class SearchQuery
         var (low, kind) = (random.Next(10), random.Next(depth == 0 ? 6 : 9));
         if (kind == 0) return ($"(@tags:{{{tag}}})", document => document.Tags.Contains(tag));
         if (kind == 1) return ($"(@number:[{low} ({low + 10}])", document => document.Number >= low && document.Number < low + 10);
-        if (kind == 2 && low < 5) return ("(@note:kind)", static document => SearchSchema.Notes[..^1].Contains(document.GermanNote));
+        if (kind == 2 && low < 5)
+            return ("(@note:kind)", static document => SearchSchema.Notes.SkipLast(1).Contains(document.GermanNote));
         if (kind == 2) return ($"(@text:{word})", document => document.Words.Any(one => one[..4] == word[..4]));
         if (kind == 3) return ($"({word[..3]}*)", document => document.Words.Any(one => one[..3] == word[..3]));
         if (kind == 4) return ($"(%{word[1..]}%)", document => document.Words.Contains(word));
