@@ -70,6 +70,7 @@ internal static partial class Corpus
         var searches = Parse(Read("search.txt"));
         if (RecordingWorkload.FillIndexes(client, "corpus"))
         {
+            client.Do("FT.DROPINDEX", "corpus:prose"); // A rolling upgrade runs the corpus several times.
             client.RequireAll(Parse("""
                 FT.CREATE corpus:prose PREFIX 1 corpus:prose: LANGUAGE french LANGUAGE_FIELD l NOHL SCHEMA t TEXT PHONETIC dm:fr
                 HSET corpus:prose:1 t "l\xe2\x80\x99animal\xc2\xa0chantait"
