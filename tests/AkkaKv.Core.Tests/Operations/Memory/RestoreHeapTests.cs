@@ -36,10 +36,17 @@ public sealed class RestoreHeapTests
         var probe = new HeapProbe();
         _target.Do(restore.Begin);
 
-        var peak = probe.PeakOf(() => chunks.ForEach(chunk => _target.RunEvenIfLarge(writer => writer.Add(chunk))), ValueBytes);
+        var peak = probe.PeakOf(() => chunks.ForEach(Append), ValueBytes);
 
         Assert.Equal("1", _target.Do(restore.Commit));
         Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
+
+        // On a busy machine, the probe's own thread may take no sample at all.
+        void Append(string[] chunk)
+        {
+            _target.RunEvenIfLarge(writer => writer.Add(chunk));
+            probe.Sample();
+        }
     }
 
     [Theory]
