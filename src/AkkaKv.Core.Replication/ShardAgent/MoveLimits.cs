@@ -28,7 +28,7 @@ internal sealed record MoveLimits
 
     /// <summary>
     /// In a small shard, one scan still indexes the keys of this many moves, unless their data exceeds <see cref="Bytes"/>. Their names
-    /// take about ten megabytes.
+    /// take about ten megabytes, and up to that limit if they are long.
     /// </summary>
     public int IndexedMovesMin { get; init; } = 16;
 
