@@ -7,7 +7,12 @@ namespace AkkaKv.Gateway;
 /// <summary>The settings of this server that CONFIG SET changes. Any thread may read and set them.</summary>
 internal sealed class RuntimeSettings(GatewaySettings initial)
 {
-    public int MaxClients { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = initial.MaxClients;
+    /// <summary>The configured number, unless the <see cref="OpenFileLimit"/> allows fewer.</summary>
+    public int MaxClients
+    {
+        get => Math.Min(Volatile.Read(ref field), OpenFileLimit.ClientsIn(OpenFileLimit.Current));
+        set => Volatile.Write(ref field, value);
+    } = initial.MaxClients;
 
     /// <summary>The idle time before TCP keepalive probes on new connections; 0 disables keepalive.</summary>
     public int KeepAliveSeconds { get; set; } = 300;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using AkkaKv.Gateway;
 using AkkaKv.Hosting;
 using AkkaKv.Transfer;
 
@@ -10,7 +11,6 @@ namespace AkkaKv.Server.Commands;
 internal static partial class MachineChecks
 {
     private const int SyncSamples = 50;
-    private const int ReservedFiles = 1200; // Mostly for pending TLS handshakes.
     private const int ClockUnsynchronized = 0x40; // STA_UNSYNC of adjtimex.
     private const int TimexStatusIndex = 10; // The index of timex.status, in 4-byte units.
     private const long FreeBytesMin = 400L * 1024 * 1024;
@@ -84,11 +84,9 @@ internal static partial class MachineChecks
 
     private static Finding CheckFileLimit(long clients)
     {
-        var line = File.ReadLines("/proc/self/limits").First(line => line.StartsWith("Max open files", StringComparison.Ordinal));
-        var limit = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[4]; // The runtime raises the soft limit to this hard one.
-        var isEnough = !long.TryParse(limit, out var files) || files >= clients + ReservedFiles; // The limit may be "unlimited".
-        var text = $"the open file limit is {limit}, for up to {clients} clients";
-        return isEnough
+        var limit = OpenFileLimit.Current;
+        var text = $"the open file limit is {(limit == int.MaxValue ? "unlimited" : limit)}, for up to {clients} clients";
+        return OpenFileLimit.ClientsIn(limit) >= clients
             ? new(Severity.Good, text)
             : new(Severity.Problem, text, "Raise the limit (LimitNOFILE, ulimit -n), or lower max-clients.");
     }

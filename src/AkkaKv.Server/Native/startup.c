@@ -1,9 +1,11 @@
 // Runs in the native executable before the .NET runtime starts, and does what would be too late in C#.
+#include <ctype.h>
 #include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/resource.h>
 
 #ifdef __x86_64__
 #include <cpuid.h>
@@ -53,8 +55,18 @@ static void require_openssl(void)
     refuse("akkakv needs OpenSSL, but libssl.so.3 cannot be loaded. Install the package libssl3, or openssl-libs.");
 }
 
-// The JIT's runtime accepts DOTNET_GCHeapHardLimit=0x10000000, and the prefix COMPlus_ too. The native runtime silently ignores both, so a
-// server would run without its heap limit.
+// The JIT's runtime does the same. A soft limit of 1024 is common, and leaves room for only some hundred clients.
+static void raise_open_file_limit(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return;
+    limit.rlim_cur = limit.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+// The JIT's runtime accepts DOTNET_GCHeapHardLimit=0x10000000, white space around the number, and the prefix COMPlus_. The native runtime
+// silently ignores whatever is not only hexadecimal digits, so a server would run without its heap limit.
 static void normalize_gc_variable(const char *variable)
 {
     int is_legacy = strncmp(variable, "COMPlus_", 8) == 0;
@@ -68,13 +80,30 @@ static void normalize_gc_variable(const char *variable)
     char name[128];
     snprintf(name, sizeof name, "DOTNET_%.*s", (int)(equals - setting), setting);
     const char *value = equals + 1;
-    setenv(name, strncasecmp(value, "0x", 2) == 0 ? value + 2 : value, !is_legacy);
+    while (isspace((unsigned char)*value))
+        value++;
+    if (strncasecmp(value, "0x", 2) == 0)
+        value += 2;
+    size_t length = strlen(value);
+    while (length > 0 && isspace((unsigned char)value[length - 1]))
+        length--;
+
+    if (strncasecmp(setting, "GCHeapHardLimit", 15) == 0 && strspn(value, "0123456789abcdefABCDEF") < length)
+    {
+        fprintf(stderr, "%s: ", variable);
+        refuse("the value must be a hexadecimal number, such as 0x20000000 for 512 MiB.");
+    }
+
+    char *trimmed = strndup(value, length);
+    setenv(name, trimmed, !is_legacy);
+    free(trimmed);
 }
 
 __attribute__((constructor)) static void start(void)
 {
     require_instructions();
     require_openssl();
+    raise_open_file_limit();
 
     // By index, because a new variable may move the table.
     for (size_t i = 0; environ[i] != NULL; i++)

@@ -12,6 +12,8 @@ internal static partial class NativeFile
     public const int NoEntry = 2;
     public const int WouldBlock = 11;
     public const int Invalid = 22;
+    public const int TooManyFilesInSystem = 23;
+    public const int TooManyFiles = 24;
     public const int NotSupported = 95;
     public const int NoTerminal = 25;
 

@@ -62,6 +62,11 @@ internal sealed class OsFileSystem : IFileSystem
             Array.Sort(names, StringComparer.Ordinal);
             return names;
         }
+        catch (IOException exception) when (exception.HResult is NativeFile.TooManyFiles or NativeFile.TooManyFilesInSystem)
+        {
+            // This passes, so a supervisor should restart the server.
+            throw new StorageFailureException("opendir", _root, exception.HResult);
+        }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new StorageRefusedException($"the data directory {_root} cannot be read: {exception.Message}", exception);

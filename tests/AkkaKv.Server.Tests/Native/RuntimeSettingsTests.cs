@@ -46,11 +46,21 @@ public sealed class RuntimeSettingsTests : NativeTestBase
     [InlineData("DOTNET_GCHeapHardLimit", "18000000")]
     [InlineData("DOTNET_GCHeapHardLimit", "0x18000000")]
     [InlineData("COMPlus_GCHeapHardLimit", "0X18000000")]
+    [InlineData("DOTNET_GCHeapHardLimit", " 18000000\n")]
     public async Task Heap_limit_is_read_in_every_spelling_of_the_JIT(string variable, string value)
     {
         var server = await StartAsync((variable, value));
 
         await server.Process.WaitForOutputAsync("limited to 256 MiB for a heap limit of 384 MiB");
+    }
+
+    [SkippableFact]
+    public void Heap_limit_that_is_no_hexadecimal_number_is_refused()
+    {
+        var (hasRun, output) = ChildProcess.TryRun("env", "DOTNET_GCHeapHardLimit=512M", Executable, "--version");
+
+        Assert.False(hasRun);
+        Assert.Contains("DOTNET_GCHeapHardLimit=512M: the value must be a hexadecimal number", output, StringComparison.Ordinal);
     }
 
     [SkippableFact]
