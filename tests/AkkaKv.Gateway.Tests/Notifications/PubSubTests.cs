@@ -146,6 +146,7 @@ public sealed class PubSubTests : GatewayTestBase
         Assert.Equal("[message, 77777, x]", greedy.Read().ToString());
         greedy.Dispose();
         SpinWait.SpinUntil(() => other.Do("PUBSUB", "NUMSUB", "5", "199999") == "[5, 0, 199999, 0]", RawClient.Timeout);
+        SpinWait.SpinUntil(() => other.Do("PUBSUB", "CHANNELS") == "[]", RawClient.Timeout);
         Assert.Equal("[]", other.Do("PUBSUB", "CHANNELS"));
     }
 
