@@ -16,7 +16,9 @@ internal sealed class TreeEdit(int changes) : IDisposable
 
     /// <summary>The elements in page encoding.</summary>
     private byte[] _elements = ScratchPool.Rent<byte>(Math.Max(256, 32 * changes));
-    private readonly PagePacker _pages = new();
+
+    /// <summary>Null until a page is changed, so that an edit which is only collecting has no buffer for pages.</summary>
+    private PagePacker? _pages;
     private int _length;
     private int _count;
 
@@ -55,7 +57,7 @@ internal sealed class TreeEdit(int changes) : IDisposable
         ScratchPool.Return(_orders);
         ScratchPool.Return(_starts);
         ScratchPool.Return(_elements);
-        _pages.Dispose();
+        _pages?.Dispose();
     }
 
     private static void Reserve<T>(ref T[] array, int used, int more)
@@ -156,7 +158,7 @@ internal sealed class TreeEdit(int changes) : IDisposable
         var at = 0;
         var copied = 0;
         var isChanged = false;
-        _pages.Clear();
+        (_pages ??= new()).Clear();
         for (var i = from; i < to; i++)
         {
             var offset = OffsetOf(_starts[i]);

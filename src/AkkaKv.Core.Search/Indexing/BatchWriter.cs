@@ -10,6 +10,9 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace) : IIndexWriter
 {
+    /// <summary>The share of a limit from which a batch <see cref="IsNearlyFull"/>.</summary>
+    public const double NearlyFull = 0.75;
+
     /// <summary>The work of applying a full batch, in elements. Each tree's part is done in one piece.</summary>
     private const long WorkMax = 8_000_000;
 
@@ -24,20 +27,24 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
     /// <summary>The memory of a term's list, and of its places in the collections.</summary>
     private const int ListBytes = 256;
 
+    /// <summary>The memory of one tree's empty buffers. It matters when thousands of indexes have a batch.</summary>
+    private const int TreeBytes = 1024;
+
     private readonly Changes?[] _changes = new Changes?[content.TreeCount];
     private long _work;
     private long _bytes;
+    private int _changedTrees;
     private int _nextTree;
 
     /// <summary>The most bytes of pages that applying one tree's changes copies. The old pages are alive until that ends.</summary>
     private long _copiedBytes;
 
-    public long MemoryBytes => _bytes;
+    public long MemoryBytes => _bytes + (TreeBytes * _changedTrees);
 
     public bool IsEmpty => _work == 0;
 
     /// <summary>True if the batch should be applied at the next convenient point.</summary>
-    public bool IsNearlyFull => Exceeds(0.75) || IsFull;
+    public bool IsNearlyFull => Exceeds(NearlyFull) || IsFull;
 
     /// <summary>True if the batch takes no more changes until it has been applied.</summary>
     public bool IsFull => Exceeds(1) || _nextTree > 0;
@@ -87,6 +94,7 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
             tree = edit.ApplyTo(tree);
             content[IndexTree.Stems] = forms.ApplyTo(content[IndexTree.Stems]);
             _changes[_nextTree] = null;
+            _changedTrees--;
             _work -= changes.Work;
             work -= changes.Work;
         }
@@ -108,6 +116,7 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
     private Changes ChangesOf(IndexTree tree, long work, long bytes)
     {
         Invariant.Holds(_nextTree == 0);
+        if (_changes[(int)tree] is null) _changedTrees++;
         var changes = _changes[(int)tree] ??= new Changes(workspace.Comparer);
         changes.Work += work;
         (_work, _bytes) = (_work + work, _bytes + bytes);

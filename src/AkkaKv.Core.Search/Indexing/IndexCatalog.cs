@@ -9,6 +9,9 @@ internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex Buildi
 {
     /// <inheritdoc cref="IndexEntry.Ceiling"/>
     public long Ceiling { get; init; }
+
+    /// <summary>True until the log lists the index as built.</summary>
+    public bool IsNew => BuildingSince != LogIndex.Zero;
 }
 
 /// <summary>

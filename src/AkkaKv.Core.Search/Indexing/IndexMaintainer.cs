@@ -240,7 +240,8 @@ internal class IndexMaintainer : DerivedState
         {
             var slice = SliceWork;
             if (index.HasHidden) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Purge(ref work));
-            else Work(index, ref slice, static (LiveIndex one, ref long work) => one.Build(ref work));
+            else if (index.Building is null) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Update(ref work));
+            else Continue(OwnScanOf(index), ref slice);
             Schedule(index);
             MakeRoom(kept: index);
             Readers.Check();
@@ -258,10 +259,8 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
     public void Discard(LiveIndex index)
     {
-        var before = index.Usage;
-        index.Discard();
-        Recount(index, before);
-        (index.IsLost, _mustRecount) = (true, true);
+        StartOver(index);
+        index.IsLost = true;
     }
 
     /// <summary>Notes a new index. If it counts as built, a query in the same entry is charged for the build.</summary>
@@ -301,7 +300,7 @@ internal class IndexMaintainer : DerivedState
         // must not take the room of one that has been serving.
         _unbuilt.Clear();
         _unbuilt.AddRange(Catalog.All.Where(static one => !one.Index.IsBuilt)
-            .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.BuildingSince != LogIndex.Zero));
+            .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.IsNew));
         _hiding.RemoveAll(static index => !index.HasHidden);
         _announcer.Follow(Catalog.All);
         SetUsage(Catalog.All.Aggregate(default(IndexUsage), static (sum, listed) => sum.Replace(default, listed.Index.Usage)));
@@ -369,11 +368,15 @@ internal class IndexMaintainer : DerivedState
     {
         if (_unbuilt.Count == 0 && !_lacksMemory) return false;
         var (work, lacksMemory) = (workMax, false);
-        foreach (var (_, index, buildingSince) in _unbuilt)
+        foreach (var listed in _unbuilt)
         {
-            var room = Math.Min(Room.Rebuilt, buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
-            while (work > 0 && index.MustBuild && Fits(index, room))
-                Work(index, ref work, static (LiveIndex one, ref long slice) => one.Build(ref slice));
+            var (index, room) = (listed.Index, RoomOf(listed));
+            while (work > 0 && index.Building is not null)
+            {
+                if (Fits(index, room)) Continue(index.Scan ?? NewScanWith(listed), ref work);
+                else if (!TryPostponeBeside(index, ref work)) break;
+            }
+
             lacksMemory |= index.MustBuild && !Fits(index, room);
             if (index.HasBacklog) Schedule(index);
             index.Publish();
@@ -383,6 +386,45 @@ internal class IndexMaintainer : DerivedState
         _lacksMemory = lacksMemory;
         return work < workMax;
     }
+
+    /// <summary>Begins one scan for all indexes that wait for one, and have the same room.</summary>
+    private KeyScan NewScanWith(ListedIndex first) => new(
+        [.. _unbuilt.Where(one => one.IsNew == first.IsNew && one.Index.Building is { Scan: null }).Select(static one => one.Index)]);
+
+    /// <summary>Takes an index out of a shared scan, because a query in the log has paid for no other.</summary>
+    private KeyScan OwnScanOf(LiveIndex index)
+    {
+        if (index.Scan is { IsShared: false } scan) return scan;
+        _mustRecount = true;
+        return new KeyScan([index]);
+    }
+
+    private void Continue(KeyScan scan, ref long work)
+    {
+        if (scan.NextBusy(_usage.WorkingBytes, Workspace.BatchBytes) is not { } index) scan.Advance(ref work);
+        else Work(index, ref work, static (LiveIndex one, ref long slice) => one.Build(ref slice));
+    }
+
+    /// <summary>
+    /// Leaves the largest other member of an index's scan to a later one, so that some indexes are completed if not all have room.
+    /// </summary>
+    private bool TryPostponeBeside(LiveIndex index, ref long work)
+    {
+        if (index.Scan?.Members.Where(one => one != index).MaxBy(static one => one.Usage.TotalBytes) is not { } largest) return false;
+        work -= _unbuilt.Count;
+        StartOver(largest);
+        return true;
+    }
+
+    private void StartOver(LiveIndex index)
+    {
+        var before = index.Usage;
+        index.Discard();
+        Recount(index, before);
+        _mustRecount = true;
+    }
+
+    private long RoomOf(ListedIndex listed) => Math.Min(Room.Rebuilt, listed.IsNew ? Room.New : long.MaxValue);
 
     private bool Fits(LiveIndex index, long room) => _usage.MemoryBytes <= room || index.Table.Count == 0;
 

@@ -3,87 +3,96 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// Adds the existing documents of a table to an index, partition by partition. It copies the documents of a partition when it passes that,
-/// so later writes to them must be applied after it has no <see cref="HasUnfinished"/> work.
+/// One pass over the keys of a table, partition by partition, which gives each document to the builds of all its members. An index is a
+/// member for as long as this is its <see cref="LiveIndex.Scan"/>.
 /// </summary>
 internal sealed class KeyScan
 {
     /// <summary>The cost of looking at one key, in elements.</summary>
     private const int KeyCost = 16;
 
-    /// <summary>The work after which the scan looks whether the batch is full.</summary>
-    private const int SliceWork = 10_000;
-
-    private readonly IndexContent _content;
     private readonly KeyTable _table;
-    private readonly BatchWriter _batch;
-    private readonly DocumentUpdate _update;
+    private readonly List<LiveIndex> _members;
     private readonly List<Item> _items = [];
-    private readonly Queue<CollectionItem> _documents = [];
-    private long _copiedBytes;
+
+    /// <summary>The members that may have work to do before the next partition.</summary>
+    private readonly Stack<LiveIndex> _busy = [];
+
+    /// <summary>The least working memory of all indexes since the batches were last applied.</summary>
+    private long _otherBytes = long.MaxValue;
+
     private volatile int _nextPartition;
 
-    public KeyScan(IndexContent content, KeyTable table, IndexWorkspace workspace)
+    /// <param name="members">Unbuilt indexes of one table that have passed the same partitions. They leave their previous scan.</param>
+    public KeyScan(List<LiveIndex> members)
     {
-        _content = content;
-        _table = table;
-        _batch = new BatchWriter(content, workspace);
-        _update = new DocumentUpdate(content, _batch, workspace);
+        (_table, _members) = (members[0].Table, members);
+        _nextPartition = members[0].Scan?.NextPartition ?? 0;
+        foreach (var index in members) index.Building!.Scan = this;
+        WakeAll();
     }
 
     /// <summary>The keys of this and later partitions have not been looked at. For any thread.</summary>
     public int NextPartition => _nextPartition;
 
-    /// <summary>True if the index lacks documents of the partitions that have been passed.</summary>
-    public bool HasUnfinished => !_batch.IsEmpty || HasDocuments;
+    public bool IsAtEnd => _nextPartition == KeyTable.PartitionCount;
 
-    public bool IsDone => _nextPartition == KeyTable.PartitionCount && !HasUnfinished;
+    /// <summary>True while the members must apply their batches, however small each is.</summary>
+    public bool IsFlushing { get; private set; }
 
-    public long MemoryBytes => _batch.MemoryBytes + _update.MemoryBytes + _copiedBytes;
+    /// <summary>True if the scan has begun with several members.</summary>
+    public bool IsShared => _members.Count > 1;
 
-    private bool HasDocuments => _documents.Count > 0 || !_update.IsDone;
+    public IEnumerable<LiveIndex> Members => _members.Where(index => index.Scan == this);
 
-    /// <summary>Continues until the work is used up, or until a batch has been applied and nothing is unfinished.</summary>
-    /// <param name="mayAdvance">False to pass no further partition.</param>
-    public void Continue(ref long work, bool mayAdvance)
+    /// <summary>Returns a member whose <see cref="LiveIndex.Build"/> must run; null if the scan may <see cref="Advance"/>.</summary>
+    /// <param name="workingBytes">The working memory of all indexes.</param>
+    /// <param name="batchBytes">The memory that the batches of all members may have together.</param>
+    public LiveIndex? NextBusy(long workingBytes, long batchBytes)
     {
-        while (work > 0 && (HasUnfinished || (mayAdvance && !IsDone)))
+        _otherBytes = Math.Min(_otherBytes, workingBytes);
+        if (IsShared && !IsFlushing && workingBytes - _otherBytes > batchBytes * BatchWriter.NearlyFull)
         {
-            var mayPass = mayAdvance && _nextPartition < KeyTable.PartitionCount && !_batch.IsNearlyFull;
-            if (HasDocuments && !_batch.IsFull) Index(ref work);
-            else if (mayPass && !HasDocuments) Pass(ref work);
-            else _batch.Apply(ref work);
-            mayAdvance &= mayPass || HasUnfinished;
+            IsFlushing = true;
+            WakeAll();
+        }
+
+        for (; _busy.TryPeek(out var index); _busy.Pop())
+            if (index.Scan == this && !index.AwaitsKeys) return index;
+        if (IsFlushing) (IsFlushing, _otherBytes) = (false, workingBytes);
+        return null;
+    }
+
+    /// <summary>Passes partitions until a member has got a document, or the work is used up.</summary>
+    public void Advance(ref long work)
+    {
+        while (work > 0 && _busy.Count == 0 && !IsAtEnd)
+        {
+            _table.PartitionAt(_nextPartition++)?.CopyTo(_items, ItemAccess.View);
+            work -= 1 + (KeyCost * _items.Count);
+            foreach (var item in _items)
+                if (PrefixRouter.IsDocument(item)) Distribute(item);
+            _items.Clear();
+        }
+
+        if (IsAtEnd) WakeAll();
+    }
+
+    private void Distribute(Item item)
+    {
+        CollectionItem? document = null;
+        foreach (var index in ((PrefixRouter)_table.Observer!).IndexesOf(item.Key))
+        {
+            if (index.Scan != this || index.Definition.KeyType != item.Type) continue;
+            if (!index.Building!.HasDocuments) _busy.Push(index);
+            index.Building.Add(document ??= (CollectionItem)item.Pin(), isCopy: item is RecordItem);
         }
     }
 
-    private void Pass(ref long work)
+    /// <summary>The first member is left to the last, so the scan has no work left once that is built.</summary>
+    private void WakeAll()
     {
-        work--;
-        if (_table.PartitionAt(_nextPartition++) is not { } partition) return;
-        partition.CopyTo(_items, ItemAccess.View);
-        work -= KeyCost * _items.Count;
-        foreach (var item in _items)
-        {
-            if (!_content.Definition.Covers(item)) continue;
-            _documents.Enqueue((CollectionItem)item.Pin());
-            if (item is RecordItem) _copiedBytes += KeyQueue.BytesOf(item);
-        }
-
-        _items.Clear();
-    }
-
-    private void Index(ref long work)
-    {
-        var slice = (long)SliceWork;
-        if (_update.IsDone)
-        {
-            _content.DocumentBytes += IndexContent.SizeOf(_documents.Peek());
-            _update.Begin(before: null, _documents.Dequeue(), ref slice);
-            if (_documents.Count == 0) _copiedBytes = 0;
-        }
-
-        _update.Continue(ref slice);
-        work -= SliceWork - slice;
+        _busy.Clear();
+        foreach (var index in Members) _busy.Push(index);
     }
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Keeps one index in step with one key table (rule R34). A write only queues its key with the previous document, and
-/// <see cref="Update"/> works off the queue. A <see cref="KeyScan"/> adds the existing keys. A version is published only when
+/// <see cref="Update"/> works off the queue. An <see cref="IndexBuild"/> adds the existing keys. A version is published only when
 /// the queue is empty, and withdrawn by the next write, so no query sees an index that lags. A document that has expired or was evicted
 /// is only hidden at first, and <see cref="Purge"/> does the rest.
 /// </summary>
@@ -38,14 +38,13 @@ internal sealed class LiveIndex
     private long _contentBytes;
     private long _emptyBytes;
 
-    /// <summary>The memory of the scan and the update after the last work.</summary>
+    /// <summary>The memory of the build and the update after the last work.</summary>
     private long _scratchBytes;
 
     /// <summary>By how much the queued writes change <see cref="IndexContent.DocumentBytes"/>.</summary>
     private long _queuedGrowth;
 
-    /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
-    private volatile KeyScan? _scan;
+    private volatile IndexBuild? _build;
 
     public LiveIndex(byte[] encoded, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
     {
@@ -88,6 +87,15 @@ internal sealed class LiveIndex
     /// <summary>True once all existing keys have been indexed. For any thread.</summary>
     public bool IsBuilt => _isBuilt;
 
+    /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
+    public IndexBuild? Building => _build;
+
+    /// <summary>Null before and after the build.</summary>
+    public KeyScan? Scan => _build?.Scan;
+
+    /// <summary>True if <see cref="Build"/> has nothing to do until the <see cref="Scan"/> advances.</summary>
+    public bool AwaitsKeys => _build is { AwaitsKeys: true } && !HasBacklog;
+
     /// <summary>The share of the keys that the build has passed. For any thread.</summary>
     public double Progress => (double)NextPartition / KeyTable.PartitionCount;
 
@@ -102,7 +110,7 @@ internal sealed class LiveIndex
 
     /// <summary>True if <see cref="Update"/> should run.</summary>
     public bool HasBacklog => !_update.IsDone || (_queue is not null
-        && (_scan?.HasUnfinished != true || _queue.MemoryBytes > Math.Min(DeferredBytesMax, _workspace.BatchBytes / 2)));
+        && (_build?.HasUnfinished != true || _queue.MemoryBytes > Math.Min(DeferredBytesMax, _workspace.BatchBytes / 2)));
 
     /// <summary>True if <see cref="Purge"/> should run.</summary>
     public bool HasHidden => _hidden is not null;
@@ -121,7 +129,7 @@ internal sealed class LiveIndex
     }
 
     /// <summary>True if <see cref="Build"/> should run.</summary>
-    public bool MustBuild => _scan is not null || HasBacklog;
+    public bool MustBuild => _build is not null || HasBacklog;
 
     /// <summary>True if <see cref="Discard"/> would free nothing.</summary>
     public bool IsEmpty => Usage.TotalBytes == _emptyBytes;
@@ -145,7 +153,7 @@ internal sealed class LiveIndex
         }
     }
 
-    private int NextPartition => _scan?.NextPartition ?? KeyTable.PartitionCount;
+    private int NextPartition => _build is { } build ? build.Scan?.NextPartition ?? 0 : KeyTable.PartitionCount;
 
     /// <summary>Returns a version of a table's document that never changes.</summary>
     public static CollectionItem Pin(KeyTable table, Item document) =>
@@ -185,7 +193,7 @@ internal sealed class LiveIndex
     public void Update(ref long work)
     {
         var start = BeginWork(work);
-        _scan?.Continue(ref work, mayAdvance: false);
+        _build?.Continue(ref work, mayWait: false);
         _update.Continue(ref work);
         while (work > 0 && _queue is not null)
         {
@@ -206,14 +214,14 @@ internal sealed class LiveIndex
         EndWork(start - work);
     }
 
-    /// <summary>Like <see cref="Update"/>, and then continues with the existing keys.</summary>
+    /// <summary>Like <see cref="Update"/>, and then continues with the keys that the <see cref="Scan"/> has passed.</summary>
     public void Build(ref long work)
     {
-        while (work > 0 && MustBuild)
+        while (work > 0 && MustBuild && !AwaitsKeys)
         {
             if (HasBacklog) Update(ref work);
-            else _scan!.Continue(ref work, mayAdvance: true);
-            if (_scan?.IsDone == true) _scan = null;
+            else _build!.Continue(ref work, mayWait: true);
+            if (_build?.IsDone == true) _build = null;
         }
 
         EndWork(0);
@@ -241,7 +249,7 @@ internal sealed class LiveIndex
         Content = new IndexContent(Definition);
         _contentBytes = _emptyBytes = Content.HeapBytes;
         _update = NewUpdate();
-        _scan = new KeyScan(Content, Table, _workspace);
+        _build = new IndexBuild(Content, _workspace);
 
         // The new trees have no published version.
         _writer.SetItem(null);
@@ -249,7 +257,7 @@ internal sealed class LiveIndex
     }
 
     /// <summary>Releases the table of a dropped index. Waiting requests may keep the index itself alive for a long time.</summary>
-    public void Close() => (_table, _scan) = (null, null);
+    public void Close() => (_table, _build) = (null, null);
 
     private DocumentUpdate NewUpdate() => new(Content, new DirectWriter(Content, _writer), _workspace);
 
@@ -269,7 +277,7 @@ internal sealed class LiveIndex
 
     private void EndWork(long spent)
     {
-        (_contentBytes, _scratchBytes) = (Content.HeapBytes, _update.MemoryBytes + (_scan?.MemoryBytes ?? 0));
+        (_contentBytes, _scratchBytes) = (Content.HeapBytes, _update.MemoryBytes + (_build?.MemoryBytes ?? 0));
         Withdrawn?.OnIndexed(spent);
     }
 

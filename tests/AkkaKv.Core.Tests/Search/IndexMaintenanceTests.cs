@@ -135,6 +135,7 @@ public sealed class IndexMaintenanceTests
 
         (indexes.Room, indexes.Workspace.BytesMax) = (new IndexRoom(New: 0, All: 1_000_000), 32_000_000);
         indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
+        store.Log.State.ReplayedUpTo = LogIndex.End; // Otherwise the same entry builds the discarded indexes again.
         store.Do(["DEL", .. keys[1..]]);
         Assert.Contains(indexes.Catalog.All, static listed => !listed.Index.IsBuilt);
 
