@@ -83,6 +83,9 @@ public sealed class NativeExecutableTests : NativeTestBase
         actor.default-dispatcher.executor = channel-executor
         actor.guardian-supervisor-strategy = "Akka.Actor.StoppingSupervisorStrategy, Akka"
         actor.serializers.json = "Akka.Serialization.NewtonSoftJsonSerializer, Akka"
+        actor.serializers.newtonsoft = "Akka.Serialization.NewtonSoftJsonSerializer, Akka"
+        actor.serializers { "shop.json" = "Akka.Serialization.NewtonSoftJsonSerializer" }
+        actor.serialization-bindings { "System.Object" = newtonsoft }
         actor.serializers.bytes = "Akka.Serialization.ByteArraySerializer, Akka"
         """)]
     [InlineData("""

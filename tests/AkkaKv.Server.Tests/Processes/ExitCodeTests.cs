@@ -19,6 +19,17 @@ public sealed class ExitCodeTests : ProcessTestBase
         Assert.False(Directory.Exists(Folder.At("1")));
     }
 
+    [Theory]
+    [InlineData("actor.serializers.other", "Akka.Serialization.Serializer")]
+    [InlineData("scheduler.implementation", "Shop.Scheduler")]
+    public Task Class_that_Akka_cannot_create_exits_with_2(string setting, string name)
+    {
+        var config = NewCluster(1).ConfigFile;
+        File.AppendAllText(config, $"akka.{setting} = \"{name}\"\n");
+
+        return ExpectRefusalAsync(config, ExitCode.BadConfiguration, "akka: Akka.NET cannot start with this section: ");
+    }
+
     [Fact]
     public async Task Help_exits_with_0() => Assert.Contains("Usage", await ServerBuild.Current.RunAsync(["--help"]));
 
