@@ -26,6 +26,9 @@ internal sealed class ScriptedServer : IDisposable
 
     public string HelloReply { get; init; } = "%0\r\n";
 
+    /// <summary>Latin-1 lets a reply contain any bytes.</summary>
+    public Encoding ReplyEncoding { get; init; } = Encoding.UTF8;
+
     public ServerAddress Parsed { get; }
 
     public string Address => Parsed.ToString();
@@ -80,7 +83,7 @@ internal sealed class ScriptedServer : IDisposable
                 var reply = arguments[0] == "HELLO" ? HelloReply : _replies.Count > 0 ? _replies.Dequeue() : "";
                 if (reply.Length == 0)
                     return;
-                await socket.SendAsync(Encoding.UTF8.GetBytes(reply));
+                await socket.SendAsync(ReplyEncoding.GetBytes(reply));
             }
         }
     }

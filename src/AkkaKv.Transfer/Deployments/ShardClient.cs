@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
@@ -16,6 +17,11 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
 
     /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
     private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>A healthy server is not ready for less than this while the leader changes.</summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ServerRotation _servers = new(named) { ReplyTimeout = ReplyTimeout };
 
@@ -45,11 +51,26 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
     }
 
+    /// <summary>Like <see cref="Read"/>, but gives a store that is not ready the time to change its leader.</summary>
+    public ShardReport ReadAfterFailover()
+    {
+        // The bound is a time, because each frozen server adds seconds to a read.
+        var report = Read();
+        var started = Stopwatch.GetTimestamp();
+        while (!report.IsReady && Stopwatch.GetElapsedTime(started) < FailoverTimeout)
+        {
+            Thread.Sleep(PollInterval);
+            report = Read();
+        }
+
+        return report;
+    }
+
     /// <summary>Returns the report of a ready server.</summary>
     /// <exception cref="IOException">No server is ready. The message has the cluster's condition.</exception>
     public ShardReport ReadReady()
     {
-        var report = Read();
+        var report = ReadAfterFailover();
         return report.IsReady ? report : throw new IOException($"{Server} is not ready: {report.NotReadyReason}.");
     }
 

@@ -13,11 +13,6 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <param name="Settings">See <see cref="SharedSettings"/>; empty if the server is not ready.</param>
 internal sealed record ClusterFacts(ServerAddress Server, ShardReport Report, IReadOnlyDictionary<string, string> Settings)
 {
-    /// <summary>A healthy server is not ready for a moment whenever the leader changes.</summary>
-    private const int ReadAttempts = 10;
-
-    private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(200);
-
     /// <summary>The store's servers that have <c>redis-cluster</c> off. This matters only outside a deployment.</summary>
     public IReadOnlyList<ServerAddress> Standalone { get; init; } = [];
 
@@ -27,13 +22,7 @@ internal sealed record ClusterFacts(ServerAddress Server, ShardReport Report, IR
     /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
     public static ClusterFacts Read(ShardClient store)
     {
-        var report = store.Read();
-        for (var attempt = 1; attempt < ReadAttempts && !report.IsReady; attempt++)
-        {
-            Thread.Sleep(ReadInterval);
-            report = store.Read();
-        }
-
+        var report = store.ReadAfterFailover();
         if (report is not { IsReady: true, Listing: { } listing })
             return new(store.Server, report, new Dictionary<string, string>());
         store.IsExpected = other => (other.Listing ?? listing).Cluster == listing.Cluster;
