@@ -11,14 +11,11 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>A round counts as shorter than the previous one below this share of its time, which bounds the number of rounds.</summary>
     private const double ShrinkFactor = 0.9;
 
-    /// <summary>Chunks are sent together only as far as the rate allows that this many times per second.</summary>
-    private const int WindowsPerSecond = 50;
-
     private readonly int _source = context.Shard.Id;
     private long _number;
 
-    /// <summary>The most chunks that this move sends together.</summary>
-    private int _chunksMax = limits.ChunksInFlight;
+    /// <summary>True once the target has ignored a chunk that overtook another.</summary>
+    private bool _isReordered;
 
     /// <summary>The integer reply to the last call; the highest, if there were several.</summary>
     private long _result;
@@ -113,13 +110,13 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         while (copy.HasUnsentKeys && context.Now < _freezeEnd)
         {
             if (copy.AbandonedBecause is { } reason) yield return Fail($"a move to shard {target} was given up: {reason}");
-            var window = WindowBytes();
+            var window = _isReordered ? limits.ChunkBytes : limits.WindowBytes(Rate, context.Inputs.State.DataBytes);
             copy.Fill(window);
             var (start, bytes) = (context.Now, Math.Min(copy.Unsent.Length, window));
             foreach (var wait in Call(target, AppendsOf(copy.Offset, copy.Unsent[..bytes]))) yield return wait;
 
             // Chunks that are sent in vain count against the rate, so a link that reorders them gets one at a time.
-            if (_result < copy.Offset + bytes) _chunksMax = 1;
+            _isReordered |= _result < copy.Offset + bytes;
             if (!copy.TryAdvanceTo(_result)) yield return Fail();
             yield return new Suspension(_freezeEnd == Instant.Never ? start + TimeFor(bytes) : start);
         }
@@ -141,13 +138,6 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         }
 
         return [.. appends];
-    }
-
-    /// <summary>Returns the bytes to send together, in whole chunks.</summary>
-    private int WindowBytes()
-    {
-        var bytes = Math.Min(Rate / WindowsPerSecond, context.Inputs.State.DataBytes / limits.InFlightDivisor);
-        return limits.ChunkBytes * (int)Math.Clamp(bytes / limits.ChunkBytes, 1, _chunksMax);
     }
 
     private long Rate => context.Shard.Directory.Plan.BytesPerSecond;

@@ -3,6 +3,9 @@ namespace AkkaKv.Core.Sharding;
 /// <summary>The sizes and times that shape a move. They affect only its speed and its pause; tests use smaller ones.</summary>
 internal sealed record MoveLimits
 {
+    /// <summary>Chunks are sent together only as far as the rate allows that this many times per second.</summary>
+    private const int WindowsPerSecond = 50;
+
     public static MoveLimits Default { get; } = new();
 
     /// <summary>
@@ -63,4 +66,11 @@ internal sealed record MoveLimits
 
     /// <summary>The most that two shards' clocks may differ. Moved keys expire that much earlier, or clients wait longer.</summary>
     public TimeSpan ClockSkew { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the bytes to send together, in whole chunks, at a rate and from a shard of a size.</summary>
+    public int WindowBytes(long bytesPerSecond, long dataBytes)
+    {
+        var bytes = Math.Min(bytesPerSecond / WindowsPerSecond, dataBytes / InFlightDivisor);
+        return ChunkBytes * (int)Math.Clamp(bytes / ChunkBytes, 1, ChunksInFlight);
+    }
 }
