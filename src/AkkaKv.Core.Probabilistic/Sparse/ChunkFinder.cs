@@ -14,8 +14,8 @@ internal struct ChunkFinder(SparseValue value)
     /// <summary>The chunks of each listed region, by its number. A chunk that is not stored is empty.</summary>
     private ReadOnlyMemory<byte>[]?[] _listed = [];
 
-    /// <summary>The searches that have not paid for a list yet.</summary>
-    private long _credit = -SearchesMin;
+    /// <summary>The searches that cannot pay for another list.</summary>
+    private long _spent = SearchesMin;
 
     /// <summary>The number of times that the tree has been searched.</summary>
     public long Searches { get; private set; }
@@ -27,7 +27,7 @@ internal struct ChunkFinder(SparseValue value)
         {
             if (index < chunks.Length) return chunks[index].Span;
         }
-        else if (++_credit >= region.Chunks)
+        else if (Searches + 1 - _spent >= region.Chunks)
         {
             List(region);
         }
@@ -46,6 +46,6 @@ internal struct ChunkFinder(SparseValue value)
 
         if (region.Number >= _listed.Length) Array.Resize(ref _listed, region.Number + 1);
         _listed[region.Number] = chunks;
-        _credit -= chunks.Length;
+        _spent += chunks.Length;
     }
 }

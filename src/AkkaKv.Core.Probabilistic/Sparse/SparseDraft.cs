@@ -48,9 +48,6 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
     /// <summary>After <see cref="TrySettle"/>, the memory that <see cref="Apply"/> copies if the stored value is shared.</summary>
     public long CopiedBytes => _memory;
 
-    /// <inheritdoc cref="ChunkFinder.Searches"/>
-    public long Searches => _finder.Searches;
-
     /// <summary>True if the command is over its budget. Loops must then end; their results and the reply are discarded.</summary>
     public bool IsExhausted => _work > workMax || IsOutOfMemory;
 

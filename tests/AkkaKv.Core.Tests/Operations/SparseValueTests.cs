@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Probabilistic;
@@ -174,7 +175,7 @@ public sealed class SparseValueTests
             changed.Add(word);
         }
 
-        Assert.InRange(draft.Searches, 0, 256 + Chunks);
+        Assert.InRange(FinderOf(draft).Searches, 0, 256 + Chunks);
         using var reply = new ReplyWriter(16);
         var budget = new CommandBudget(log: null, reply);
         draft.TrySettle(ref budget);
@@ -337,4 +338,7 @@ public sealed class SparseValueTests
                 Assert.Null(TestCommands.Validate("RESTORE", "key", "0", dump[1..^1]));
         }
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_finder")]
+    private static extern ref ChunkFinder FinderOf(SparseDraft draft);
 }
