@@ -21,11 +21,11 @@ internal sealed class ShardAgent : IDisposable
     /// <summary>The number of shards for which routines have been started.</summary>
     private int _shards;
 
-    public ShardAgent(MoveLimits limits)
+    public ShardAgent(MoveLimits limits, HeapTable heap)
     {
         _levels = new LevelRecorder(_context);
         _definitions = new DefinitionSender(_context, limits, _levels);
-        _sender = new SlotSender(_context, limits);
+        _sender = new SlotSender(_context, limits, heap);
         _routines =
         [
             new(_context.Repeat(_ => UpdateListing())),

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>Moves the slots that the plan assigns to other shards, one batch at a time, and settles the moves that it finds.</summary>
-internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDisposable
+internal sealed class SlotSender(AgentContext context, MoveLimits limits, HeapTable heap) : IDisposable
 {
     /// <summary>After this many failures in a row the index is dropped, because it grows with every key that is written.</summary>
     private const int IndexFailuresMax = 3;
@@ -87,7 +87,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         {
             Dispose();
             var keysMin = Math.Clamp(keysByBytes, limits.Keys, limits.Keys * limits.IndexedMovesMin);
-            _index = new SlotKeyIndex(First(slots, Math.Max(keysMin, state.Count / limits.IndexDivisor)));
+            var keys = Math.Min(Math.Max(keysMin, state.Count / limits.IndexDivisor), SlotKeyIndex.KeysMaxIn(heap, state));
+            _index = new SlotKeyIndex(First(slots, keys), heap);
         }
 
         var load = new IndexingLoad(state, limits);

@@ -23,14 +23,17 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
     private readonly Func<ShardListing?> _listing;
     private readonly UserList _users;
     private readonly bool _isClusterModeOff;
+    private readonly HeapTable _heap;
     private readonly MoveLog _moves = new(Logging.GetLogger(Context.System, typeof(KeyValueStore)));
     private ShardAgent? _agent;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public ShardAgentActor(
-        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff)
+        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff,
+        HeapTable heap)
     {
         (_view, _replica, _links, _listing, _users, _isClusterModeOff) = (view, replica, links, listing, users, isClusterModeOff);
+        _heap = heap;
         Receive<Wake>(_ => Step());
         Receive<CallEnded>(ended =>
         {
@@ -57,8 +60,9 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
     /// <param name="users">See <see cref="AgentInputs.ConfiguredUsers"/>.</param>
     /// <param name="isClusterModeOff">See <see cref="AgentInputs.IsClusterModeOff"/>.</param>
     public static Props Props(
-        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff) =>
-        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing, users, isClusterModeOff));
+        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff,
+        HeapTable heap) =>
+        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing, users, isClusterModeOff, heap));
 
     /// <inheritdoc/>
     protected override void PostStop() => _agent?.Dispose();
@@ -78,7 +82,7 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _agent ??= new ShardAgent(MoveLimits.Default);
+        _agent ??= new ShardAgent(MoveLimits.Default, _heap);
         _moves.Observe(shard, _clock.Now);
         var inputs = new AgentInputs(state, _listing(), _clock.Now, _view.UnixMicroseconds / 1000)
         {

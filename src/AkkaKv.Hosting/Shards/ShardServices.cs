@@ -22,6 +22,9 @@ internal sealed class ShardServices
     public ShardServices(KeyValueStore store, ActorSystem system)
     {
         (_store, _system) = (store, system);
+
+        // In an earlier actor system, the agent may have released its memory after the stopping replica had cleared the share.
+        store.Heap.Report(HeapShare.OldVersions, 0);
         var (log, stopping) = (Logging.GetLogger(system, typeof(KeyValueStore)), new CancellationTokenSource());
         system.RegisterOnTermination(stopping.Cancel);
         _handler = new LinkHandler(store.View, store.Gateway, store.Commands, store.Options.RequestTimeout);
@@ -41,7 +44,7 @@ internal sealed class ShardServices
         _handler.Replica = replica;
         var props = ShardAgentActor.Props(
             _store.View, replica, Links, () => _store.Gateway.Gateway?.Topology.OwnListing, _store.ConfiguredUsers,
-            isClusterModeOff: _store.Options is { RedisCluster: false, AwaitsDeployment: false });
+            isClusterModeOff: _store.Options is { RedisCluster: false, AwaitsDeployment: false }, _store.Heap);
         _agent = _system.ActorOf(props, "akkakv-shard-agent");
     }
 

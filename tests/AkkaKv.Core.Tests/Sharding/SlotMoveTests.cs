@@ -109,6 +109,27 @@ public sealed class SlotMoveTests : IDisposable
         Assert.Equal(2, trackers.Count);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(500)]
+    public void Names_of_a_scan_are_counted_and_fit_into_half_of_the_share_for_old_versions(int keyBytes)
+    {
+        var heap = new HeapTable(1 << 20, maxMemory: 0);
+        Restart(MoveLimits.Default, heap);
+        for (var i = 0; i < 3_000; i++) _shards[0].Do("SET", $"{i}".PadLeft(keyBytes, 'k'), "v");
+        var (contents, share, peak) = (_shards.Contents(), heap.LimitOf(HeapShare.OldVersions), 0L);
+        _shards.Do<ShardRebalance>(0);
+
+        _shards.RunUntil(() =>
+        {
+            peak = Math.Max(peak, heap.UsedOf(HeapShare.OldVersions));
+            return _shards.IsSettled && heap.UsedOf(HeapShare.OldVersions) == 0;
+        });
+
+        Assert.InRange(peak, share / 4, share / 2);
+        Assert.Equal(contents, _shards.Contents());
+    }
+
     [Fact]
     public void Indexed_keys_are_moved_and_deleted_a_few_at_a_time()
     {
@@ -479,9 +500,9 @@ public sealed class SlotMoveTests : IDisposable
 
     private void Move(int to = 1) => Assert.Equal("OK", _shards.Do<ShardMove>(0, Slot, to));
 
-    private void Restart(MoveLimits limits)
+    private void Restart(MoveLimits limits, HeapTable? heap = null)
     {
         _shards.Dispose();
-        _shards = new TestDeployment(3, limits);
+        _shards = new TestDeployment(3, limits, heap);
     }
 }

@@ -13,13 +13,15 @@ namespace AkkaKv.Core.Tests.Sharding;
 internal sealed class TestDeployment : IDisposable
 {
     private readonly MoveLimits _limits;
+    private readonly HeapTable _heap;
     private readonly List<TestLog> _logs = [];
     private readonly List<ShardAgent> _agents = [];
     private long _milliseconds;
 
-    public TestDeployment(int shards, MoveLimits? limits = null)
+    public TestDeployment(int shards, MoveLimits? limits = null, HeapTable? heap = null)
     {
         _limits = limits ?? MoveLimits.Default;
+        _heap = heap ?? new HeapTable();
         while (_logs.Count < shards) Add(TestLog.AtLevel(FeatureLevel.Current));
         RunUntil(() => _logs.TrueForAll(log => log.State.Shard!.Directory.Assignable.Count() == shards));
     }
@@ -52,7 +54,7 @@ internal sealed class TestDeployment : IDisposable
     {
         var shard = _logs.Count;
         _logs.Add(store);
-        _agents.Add(new ShardAgent(_limits));
+        _agents.Add(new ShardAgent(_limits, _heap));
         var listing = ShardEncoder.Encode(TestShards.Listing(shard));
         Do<ShardCreate>(0, listing);
         if (shard == 0) return;
@@ -91,7 +93,7 @@ internal sealed class TestDeployment : IDisposable
         _logs[shard].Reload();
         if (keepsAgent) return;
         _agents[shard].Dispose();
-        _agents[shard] = new ShardAgent(_limits);
+        _agents[shard] = new ShardAgent(_limits, _heap);
     }
 
     public void Settle() => RunUntil(() => IsSettled);

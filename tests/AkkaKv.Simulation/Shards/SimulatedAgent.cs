@@ -11,7 +11,7 @@ namespace AkkaKv.Simulation.Shards;
 internal sealed class SimulatedAgent(SimulatedDeployment deployment, SimulatedShard shard, SimulatedServer server, Prng random)
     : IDisposable
 {
-    private readonly ShardAgent _agent = new(deployment.Plan.Limits);
+    private readonly ShardAgent _agent = new(deployment.Plan.Limits, server.Heap);
     private readonly int _generation = server.Generation;
     private (ShardState? State, ReplicaId Leader) _seen;
     private Instant _wake = Instant.Never;
