@@ -1,19 +1,36 @@
+using System.Net.Sockets;
+
 namespace AkkaKv.Gateway;
 
-/// <summary>The number of files that this process may have open. Clients must leave some, or the storage fails.</summary>
+/// <summary>
+/// Divides the files that this process may have open. <see cref="IsReserved"/> keeps some for the storage, which fails without them. The
+/// numbers of connections keep one kind of a server's connections from locking out the others.
+/// </summary>
 internal static class OpenFileLimit
 {
     /// <summary>The descriptors for the storage, peers and the runtime.</summary>
-    private const int ReservedMin = 400;
+    private const int OwnFiles = 300;
 
-    /// <summary>The same, with room for pending TLS handshakes.</summary>
-    private const int ReservedMax = 1200;
+    /// <summary>The highest descriptors, which remain for the files and peer connections that are opened later.</summary>
+    private const int ReservedFiles = 48;
+
+    private const int SpareConnectionsMin = 50;
+    private const int SpareConnectionsMax = 450;
 
     /// <summary>The limit; <see cref="int.MaxValue"/> if there is none, or if it is unknown.</summary>
     public static int Current { get; } = Read();
 
-    /// <summary>Returns the most clients that fit into a limit.</summary>
-    public static int ClientsIn(int limit) => Math.Max(1, limit - Math.Clamp(limit / 4, ReservedMin, ReservedMax));
+    /// <summary>The most HTTP connections, and also the TLS handshakes that have room beside <see cref="ClientsMax"/> clients.</summary>
+    public static int SpareConnections => Math.Clamp(Current / 16, SpareConnectionsMin, SpareConnectionsMax);
+
+    /// <summary>The most clients that fit into the limit.</summary>
+    public static int ClientsMax => Current == int.MaxValue ? Current : Math.Max(1, Current - OwnFiles - (2 * SpareConnections));
+
+    /// <summary>
+    /// Returns true if an accepted socket must be closed before the next is accepted. The kernel assigns the lowest free descriptor, so its
+    /// number accounts for the whole process: connections that await their admission, other servers, and an application's files.
+    /// </summary>
+    public static bool IsReserved(Socket socket) => socket.SafeHandle.DangerousGetHandle() >= Current - ReservedFiles;
 
     private static int Read()
     {

@@ -8,11 +8,8 @@ namespace AkkaKv.Gateway;
 internal sealed class RuntimeSettings(GatewaySettings initial)
 {
     /// <summary>The configured number, unless the <see cref="OpenFileLimit"/> allows fewer.</summary>
-    public int MaxClients
-    {
-        get => Math.Min(Volatile.Read(ref field), OpenFileLimit.ClientsIn(OpenFileLimit.Current));
-        set => Volatile.Write(ref field, value);
-    } = initial.MaxClients;
+    public int MaxClients { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
+        Math.Min(initial.MaxClients, OpenFileLimit.ClientsMax);
 
     /// <summary>The idle time before TCP keepalive probes on new connections; 0 disables keepalive.</summary>
     public int KeepAliveSeconds { get; set; } = 300;

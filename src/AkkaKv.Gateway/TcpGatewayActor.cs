@@ -73,6 +73,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
         _inProcess = new InProcessClients(_gateway.Clients, CreateConnection);
         Receive<Accepted>(OnAccepted);
+        Receive<Rejected>(_ => OnRejected());
         Receive<GatewayMessage.Connect>(OnConnect);
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
         Receive<AcceptFailed>(OnAcceptFailed);
@@ -132,7 +133,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _publisher.Actor = Context.ActorOf(PublicationActor.Props(_gateway), "publications");
         AddChangeListeners();
         foreach (var listener in _listeners)
-            _ = AcceptAsync(listener, Self);
+            _ = AcceptAsync(listener, isSecure: _gateway.Settings.Certificate is not null, Self);
         Timers.StartPeriodicTimer(nameof(SweepTick), new SweepTick(), SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
         if (_gateway.Sentinel is { Endpoint: { } sentinelEndpoint })
@@ -182,13 +183,20 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Accepts connections until the listener is closed.</summary>
-    private static async Task AcceptAsync(Socket listener, IActorRef self)
+    private static async Task AcceptAsync(Socket listener, bool isSecure, IActorRef self)
     {
         while (true)
         {
             try
             {
                 var socket = await listener.AcceptAsync().ConfigureAwait(false);
+                if (OpenFileLimit.IsReserved(socket))
+                {
+                    Reject(socket, isSecure ? "" : AdmissionControl.TooManyClients);
+                    self.Tell(new Rejected(), ActorRefs.NoSender);
+                    continue;
+                }
+
                 self.Tell(new Accepted(socket), ActorRefs.NoSender);
             }
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
@@ -225,7 +233,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             Prepare(accepted.Socket);
             if (isSecure)
-                _handshakes.Add(_loops!.LeastLoaded(), accepted.Socket);
+                _handshakes.Add(_loops!.LeastLoaded(), accepted.Socket, _gateway.Clients.RemoteCount);
             else
                 Serve(_loops!.LeastLoaded(), IncomingClient.FromSocket(accepted.Socket));
         }
@@ -233,6 +241,12 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             accepted.Socket.Dispose(); // The client has already disconnected.
         }
+    }
+
+    private void OnRejected()
+    {
+        _gateway.Statistics.CountConnection();
+        _gateway.Statistics.CountRejection();
     }
 
     private void OnConnect(GatewayMessage.Connect connect)
@@ -415,6 +429,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     }
 
     private sealed record Accepted(Socket Socket);
+
+    private sealed record Rejected;
 
     private sealed record HandshakeCompleted(PendingHandshake Handshake, IncomingClient? Client);
 

@@ -65,6 +65,13 @@ internal sealed class ServerActors
                 options.MaxMemory >> 20, store.Heap.HeapBytes >> 20, store.Heap.Limit.DataBytes >> 20);
         }
 
+        if (options.MaxClients > OpenFileLimit.ClientsMax)
+        {
+            LogOf(system).Warning(
+                "The open file limit of {0} lowers max-clients from {1} to {2}. Raise it with LimitNOFILE or ulimit -n",
+                OpenFileLimit.Current, options.MaxClients, OpenFileLimit.ClientsMax);
+        }
+
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
         if (store.Certificate is { } certificate)

@@ -32,7 +32,7 @@ internal sealed record ConfigParameter(
         Fixed("latency-tracking", "yes"),
         Fixed("lfu-decay-time", "0"),
         Number("maxclients", int.MaxValue, static gateway => gateway.Runtime.MaxClients,
-            static (gateway, value) => gateway.Runtime.MaxClients = (int)value, min: 1),
+            static (gateway, value) => gateway.Runtime.MaxClients = (int)value, min: 1, FindMaxClientsProblem),
         new("notify-keyspace-events", static gateway => gateway.Runtime.NotifiedEvents.Text, SetEvents),
         new("port", static gateway => Text(gateway.Run.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Limits.Current.RespLimits.BulkBytesMax)),
@@ -60,12 +60,24 @@ internal sealed record ConfigParameter(
     private static ConfigParameter Fixed(string name, string value) => new(name, _ => value);
 
     private static ConfigParameter Number(
-        string name, long max, Func<GatewayContext, long> get, Action<GatewayContext, long> set, long min = 0) => new(
-            name,
-            gateway => Text(get(gateway)),
-            (gateway, text) => RespNumber.TryParse(System.Text.Encoding.ASCII.GetBytes(text), out var value) && value >= min && value <= max
-                ? new(() => set(gateway, value))
-                : new(Problem: $"argument must be between {Text(min)} and {Text(max)} inclusive"));
+        string name, long max, Func<GatewayContext, long> get, Action<GatewayContext, long> set, long min = 0,
+        Func<long, string?>? findProblem = null)
+    {
+        return new(name, gateway => Text(get(gateway)), Parse);
+
+        ConfigChange Parse(GatewayContext gateway, string text)
+        {
+            if (!RespNumber.TryParse(System.Text.Encoding.ASCII.GetBytes(text), out var value) || value < min || value > max)
+                return new(Problem: $"argument must be between {Text(min)} and {Text(max)} inclusive");
+            return findProblem?.Invoke(value) is { } problem ? new(Problem: problem) : new(() => set(gateway, value));
+        }
+    }
+
+    /// <summary>The error begins with Redis's text.</summary>
+    private static string? FindMaxClientsProblem(long clients) => clients <= OpenFileLimit.ClientsMax
+        ? null
+        : $"The operating system is not able to handle the specified number of clients, try with {Text(OpenFileLimit.ClientsMax)} "
+            + $"(the open file limit is {Text(OpenFileLimit.Current)})";
 
     private static ConfigChange SetEvents(GatewayContext gateway, string text) => NotifiedEvents.Read(text) is not { } events
         ? new(Problem: "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'.")

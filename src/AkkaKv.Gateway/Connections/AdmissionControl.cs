@@ -8,6 +8,8 @@ namespace AkkaKv.Gateway.Connections;
 /// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
 internal sealed class AdmissionControl(ClientRegistry clients, ClientMemory memory, RuntimeSettings settings, int clientsPerAddressMax)
 {
+    public const string TooManyClients = "-ERR max number of clients reached\r\n";
+
     private const int IPv6PrefixBytes = 8;
 
     private readonly Dictionary<IPAddress, int> _connected = [];
@@ -25,7 +27,7 @@ internal sealed class AdmissionControl(ClientRegistry clients, ClientMemory memo
     public string? CheckLimits(EndPoint? from)
     {
         if (clients.RemoteCount >= settings.MaxClients && !TryEvictUnauthenticated())
-            return "-ERR max number of clients reached\r\n";
+            return TooManyClients;
         if (!memory.HasRoomForConnection && !TryEvictUnauthenticated())
             return $"-ERR max number of clients reached: they fill the {memory.Limit} bytes that this server has for clients\r\n";
         return clientsPerAddressMax > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= clientsPerAddressMax

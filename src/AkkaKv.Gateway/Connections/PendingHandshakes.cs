@@ -23,9 +23,11 @@ internal sealed class PendingHandshakes(
     /// <summary>Runs the CPU-intensive part of the handshakes.</summary>
     private readonly HandshakeScheduler _scheduler = HandshakeScheduler.ForThisMachine();
 
-    public void Add(ClientLoop loop, Socket socket)
+    /// <param name="clients">The number of connected clients. Handshakes may use the file descriptors that these leave.</param>
+    public void Add(ClientLoop loop, Socket socket, long clients)
     {
-        while (_all.Count > 0 && !_charge.HasRoomFor(HandshakeBytes))
+        var descriptors = OpenFileLimit.ClientsMax - clients + OpenFileLimit.SpareConnections;
+        while (_all.Count > 0 && (_all.Count >= descriptors || !_charge.HasRoomFor(HandshakeBytes)))
             EndOldest();
         var handshake = new PendingHandshake(loop, socket, settings, _scheduler, onCompleted);
         _all.AddLast(handshake);

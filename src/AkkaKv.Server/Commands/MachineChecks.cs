@@ -86,7 +86,7 @@ internal static partial class MachineChecks
     {
         var limit = OpenFileLimit.Current;
         var text = $"the open file limit is {(limit == int.MaxValue ? "unlimited" : limit)}, for up to {clients} clients";
-        return OpenFileLimit.ClientsIn(limit) >= clients
+        return OpenFileLimit.ClientsMax >= clients
             ? new(Severity.Good, text)
             : new(Severity.Problem, text, "Raise the limit (LimitNOFILE, ulimit -n), or lower max-clients.");
     }

@@ -1,6 +1,5 @@
 using System.Runtime;
 using AkkaKv.Core;
-using AkkaKv.Gateway;
 using AkkaKv.Hosting;
 using AkkaKv.Transfer;
 using Microsoft.Extensions.Logging;
@@ -54,13 +53,6 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
                 "max-memory is not set, so the data is limited to {Limit} for a heap limit of {Heap}. Large collections lower that to as "
                 + "little as {Lowest}",
                 TextFormat.Bytes(options.MaxMemory), TextFormat.Bytes(HeapBytes), TextFormat.Bytes(LowestDataBytes));
-        }
-
-        if (OpenFileLimit.ClientsIn(OpenFileLimit.Current) is var clients && clients < options.MaxClients)
-        {
-            log.LogWarning(
-                "The open file limit of {Files} lowers max-clients from {Configured} to {Clients}. Raise it with LimitNOFILE or ulimit -n",
-                OpenFileLimit.Current, options.MaxClients, clients);
         }
 
         if (!HasServerGc)

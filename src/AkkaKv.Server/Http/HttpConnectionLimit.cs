@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Connections;
 namespace AkkaKv.Server.Http;
 
 /// <summary>
-/// Counts HTTP connections in the memory for clients. When they have no room, the oldest is closed, so that idle connections cannot lock
-/// out a health check. Thread-safe.
+/// Counts HTTP connections in the memory for clients, and against the <see cref="OpenFileLimit"/>. When they have no room, the oldest is
+/// closed, so that idle connections cannot lock out a health check. Thread-safe.
 /// </summary>
 internal sealed class HttpConnectionLimit(GatewayFigures gateway)
 {
@@ -58,7 +58,7 @@ internal sealed class HttpConnectionLimit(GatewayFigures gateway)
     private TableCharge? UpdateCharge()
     {
         if (gateway.Gateway is { } current && current != _account?.Gateway)
-            _account = (current, new TableCharge(current.ClientMemory));
+            _account = (current, new TableCharge(current.ClientMemory, OpenFileLimit.SpareConnections * ConnectionBytes));
         _account?.Charge.Set((long)_open.Count * ConnectionBytes);
         return _account?.Charge;
     }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -36,7 +37,8 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             return null;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var connections = new HttpConnectionLimit(store.Gateway);
-        builder.WebHost.UseKestrelCore().UseSockets(static sockets => sockets.MaxReadBufferSize = HttpConnectionLimit.InputBytesMax);
+        builder.WebHost.UseKestrelCore();
+        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(new HttpTransport(loggers));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

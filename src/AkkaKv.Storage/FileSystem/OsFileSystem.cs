@@ -64,7 +64,7 @@ internal sealed class OsFileSystem : IFileSystem
         }
         catch (IOException exception) when (exception.HResult is NativeFile.TooManyFiles or NativeFile.TooManyFilesInSystem)
         {
-            // This passes, so a supervisor should restart the server.
+            // A lack of file descriptors is temporary. A supervisor restarts the server after a failure, but not after a refusal.
             throw new StorageFailureException("opendir", _root, exception.HResult);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -42,9 +42,7 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
     [SkippableFact]
     public async Task Commands_make_no_more_system_calls_than_their_budget()
     {
-        Prerequisite.Require(ChildProcess.Find("strace") is null ? "strace is not installed"
-            : ChildProcess.TryRun("strace", "-o", "/dev/null", "true") is (false, var error) ? $"strace cannot trace: {error}"
-            : null);
+        Strace.Require();
         var server = NewCluster(1)[1];
 
         // The tracer runs as a grandchild, and writes a line for each call into a file for each thread.
