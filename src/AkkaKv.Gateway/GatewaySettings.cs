@@ -155,6 +155,12 @@ internal sealed record GatewaySettings
     /// <summary>The directory in which vector graphs are saved; null to save none.</summary>
     public string? GraphDirectory { get; init; }
 
+    /// <summary>The directory in which search indexes are saved; null to build them at every start.</summary>
+    public string? IndexDirectory { get; init; }
+
+    /// <summary>Identifies the program. Another build does not load its saved indexes.</summary>
+    public ulong Build { get; init; }
+
     /// <summary>Stops the server when the heap has run out, because shared state may be half changed. Called on any thread.</summary>
     internal Action<Exception>? OnOutOfMemory { get; init; }
 

@@ -135,6 +135,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         foreach (var listener in _listeners)
             _ = AcceptAsync(listener, isSecure: _gateway.Settings.Certificate is not null, Self);
         Timers.StartPeriodicTimer(nameof(SweepTick), new SweepTick(), SweepInterval);
+        _gateway.Search.Sweep(_gateway.Settings.Now); // Saved indexes must be found before their builds have got far.
         _log.Info("Clients can connect to {0}", endpoint);
         if (_gateway.Sentinel is { Endpoint: { } sentinelEndpoint })
             _log.Info("Sentinel clients can look up '{0}' at {1}", _gateway.Settings.SentinelName, sentinelEndpoint);

@@ -139,6 +139,8 @@ internal sealed class ServerActors
             Users = store.Users,
             UsersFile = options.UsersFile.Length == 0 ? null : options.UsersFile,
             GraphDirectory = Path.Combine(options.DataDirectory, "graphs"),
+            IndexDirectory = Path.Combine(options.DataDirectory, "indexes"),
+            Build = options.Replication.Build,
             Certificate = options.Tls.Clients ? store.Certificate : null,
             RequiresClientCertificates = options.Tls.ClientCertificates,
             NotifiedEvents = options.NotifyKeyspaceEvents,

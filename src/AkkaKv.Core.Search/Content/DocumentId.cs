@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal static class DocumentId
 {
-    /// <summary>Enough for a million new documents a second, for nine years without a restart.</summary>
+    /// <summary>Enough for a million new documents a second, for four years after an index was loaded.</summary>
     public const int Bytes = 6;
 
     public const long Max = (1L << (8 * Bytes)) - 1;

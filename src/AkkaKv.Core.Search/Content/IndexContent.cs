@@ -33,7 +33,7 @@ internal enum IndexTree
 }
 
 /// <summary>
-/// The trees of one index. They are never stored, so a release may change their layout. A <see cref="Clone"/> shares all nodes.
+/// The trees of one index. Only a cache stores them, so a release may change their layout. A <see cref="Clone"/> shares all nodes.
 /// </summary>
 internal sealed class IndexContent(IndexDefinition definition)
 {
@@ -64,6 +64,12 @@ internal sealed class IndexContent(IndexDefinition definition)
     public Tree Documents => this[IndexTree.Documents];
 
     public long LastId { get; set; }
+
+    /// <summary>The same object in all versions of these contents, in which an id therefore means the same document.</summary>
+    public object Lineage { get; } = new();
+
+    /// <summary>The documents of a <see cref="LoadedIndex"/> that belong to no key so far; null in a complete index.</summary>
+    public IdSet? Unmatched { get; set; }
 
     /// <summary>The <see cref="SizeOf"/> all documents, including those that a filter or a failure keeps out of the trees.</summary>
     public long DocumentBytes { get; set; }
@@ -129,6 +135,16 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>Returns null for a tree that belongs to no field.</summary>
     public IndexField? FieldOf(IndexTree tree) => (int)tree < FirstField ? null : definition.Fields[(int)tree - FirstField];
 
+    public bool HasPostings(IndexTree tree) => tree is IndexTree.Missing or IndexTree.ForeignForms || FieldOf(tree)?.HasTerms == true;
+
+    /// <summary>Adds the words of a document to the <see cref="WordCounts"/>, or subtracts them.</summary>
+    public void CountWords(DocumentRecord document, int sign)
+    {
+        var statistics = new DocumentStatistics(definition, document.Statistics);
+        for (var i = 0; i < WordCounts.Length; i++)
+            if (definition.Fields[i].Kind == FieldKind.Text) WordCounts[i] += sign * statistics.TakeCount().Total;
+    }
+
     /// <summary>Updates the counts after the length of a term's list has changed.</summary>
     public void Count(int termBytes, long before, long after)
     {
@@ -157,6 +173,7 @@ internal sealed class IndexContent(IndexDefinition definition)
         var start = IdKey(stackalloc byte[sizeof(uint) + DocumentId.Bytes], hash, id: 0);
         for (var cursor = this[IndexTree.Ids].Find(start); cursor.MoveNext() && cursor.Key.StartsWith(start[..sizeof(uint)]);)
         {
+            if (Unmatched?.Contains(DocumentId.In(cursor.Key)) == true) continue;
             Invariant.Holds(Documents.TryGet(cursor.Key[sizeof(uint)..], out var bytes));
             record = new DocumentRecord(bytes);
             if (record.Key.SequenceEqual(key)) return DocumentId.In(cursor.Key);

@@ -21,7 +21,9 @@ internal static class PostingLists
     /// <summary>Estimates the bytes of lists. A posting takes one to four, depending on the ids, and a share of its block's key.</summary>
     public static long BytesOf(long terms, long termBytes, long postings) => termBytes + (terms * (SuffixBytes + 4)) + (3 * postings);
 
-    public static ReadOnlySpan<byte> TermAt(in TreeCursor block) => block.Key[..^SuffixBytes];
+    public static ReadOnlySpan<byte> TermAt(in TreeCursor block) => TermIn(block.Key);
+
+    public static ReadOnlySpan<byte> TermIn(ReadOnlySpan<byte> key) => key[..^SuffixBytes];
 
     /// <summary>Returns true if a cursor is at a block of a term.</summary>
     public static bool IsOf(in TreeCursor block, ReadOnlySpan<byte> term) => block.IsFound && TermAt(block).SequenceEqual(term);
@@ -58,14 +60,17 @@ internal static class PostingLists
     }
 
     /// <summary>Adds or changes a posting, or removes it if its frequency is 0.</summary>
+    /// <param name="removed">Further ids to remove, from the block of the posting only.</param>
     /// <returns>The length of the list before and after.</returns>
-    public static (long Before, long After) Set(ref Tree tree, ReadOnlySpan<byte> term, Posting posting, TreeWriter? writer)
+    public static (long Before, long After) Set(
+        ref Tree tree, ReadOnlySpan<byte> term, Posting posting, TreeWriter? writer, IdSet? removed = null)
     {
         Span<Posting> postings = stackalloc Posting[BlockPostingsMax + BlockPostingsMin];
         var block = Seek(tree, term, posting.Id);
         var isKnown = IsOf(block, term);
         var read = isKnown ? Read(block, postings) : 0;
         var length = Replace(postings, read, posting);
+        if (removed is not null) length = RemoveAll(postings[..length], removed);
         var growth = length - read;
         if (isKnown && !IsLast(block) && length < BlockPostingsMin)
         {
@@ -131,6 +136,15 @@ internal static class PostingLists
         rest.CopyTo(postings[restAt..]);
         if (posting.Frequency != 0) postings[at] = posting;
         return restAt + rest.Length;
+    }
+
+    /// <summary>Moves the other postings to the front, and returns their number.</summary>
+    private static int RemoveAll(Span<Posting> postings, IdSet ids)
+    {
+        var length = 0;
+        foreach (var posting in postings)
+            if (!ids.Contains(posting.Id)) postings[length++] = posting;
+        return length;
     }
 
     /// <param name="existing">The block with this bound; the default to add one.</param>

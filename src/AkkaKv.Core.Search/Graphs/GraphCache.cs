@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 /// <param name="files">Null to save no graphs.</param>
 /// <param name="heap">Counts the <see cref="TreeGraph.SurplusBytes"/>, as old versions.</param>
-internal sealed class GraphCache(GraphThresholds thresholds, IGraphFiles? files, HeapTable heap)
+internal sealed class GraphCache(GraphThresholds thresholds, ICacheFiles? files, HeapTable heap)
 {
     private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
 

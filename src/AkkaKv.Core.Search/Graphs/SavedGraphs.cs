@@ -3,26 +3,11 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
 
-/// <summary>The files in which a server saves its graphs. Nothing depends on them, so a call throws only if the server stops.</summary>
-internal interface IGraphFiles
-{
-    IEnumerable<string> List();
-
-    /// <summary>Returns what the callback returns; null if the file cannot be read.</summary>
-    T? Read<T>(string name, Func<Stream, T?> read)
-        where T : class;
-
-    /// <summary>Creates a file of about this length. Returns false, and leaves no file, if that fails or the disk is nearly full.</summary>
-    bool TryWrite(string name, long bytes, Action<Stream> write);
-
-    void Delete(string name);
-}
-
 /// <summary>
 /// The saved graphs of a server. A tree finds its graph by its vectors, and not by its name, so a graph survives not only a restart, but
 /// also RENAME, COPY, FT.ALTER and the installation of a snapshot. Used by the thread that changes graphs.
 /// </summary>
-internal sealed class SavedGraphs(IGraphFiles files)
+internal sealed class SavedGraphs(ICacheFiles files)
 {
     /// <summary>A file is deleted when no graph has owned it for this many milliseconds.</summary>
     public const long UnusedMillisecondsMax = 10 * 60 * 1000;
@@ -43,7 +28,7 @@ internal sealed class SavedGraphs(IGraphFiles files)
     }
 
     /// <summary>Reads the graph with the most of a tree's vectors (<see cref="GraphFile.TryRead"/>); null if there is none.</summary>
-    /// <remarks>A crash during <see cref="Save"/> leaves a torn file that ranks above the intact one before it.</remarks>
+    /// <remarks>A damaged file may rank above an intact one.</remarks>
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
         var candidates = All

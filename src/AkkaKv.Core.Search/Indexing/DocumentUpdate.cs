@@ -67,6 +67,9 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
         work -= UpdateDocument(_id == 0 ? null : before, failure is null && !After.IsFilteredOut ? after : null);
     }
 
+    /// <summary>Adds what a <see cref="LoadedIndex"/> lacks of a document that it has matched, and returns the work.</summary>
+    public long Keep(CollectionItem document) => UpdateFieldExpiry(document.Key, before: null, document.Times?.Soonest);
+
     /// <summary>
     /// Takes a removed document from its key and hides it, in a few writes however long it is. The index is consistent afterwards, and at
     /// every point of the <see cref="BeginPurge"/> that must follow.

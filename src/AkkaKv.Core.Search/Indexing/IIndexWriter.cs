@@ -32,9 +32,12 @@ internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : I
         return WriteCost;
     }
 
-    public long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting)
+    public long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting) => Set(tree, term, posting, removed: null);
+
+    /// <param name="removed">See <see cref="PostingLists.Set"/>.</param>
+    public long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting, IdSet? removed)
     {
-        var (before, after) = PostingLists.Set(ref content[tree], term, posting, writer);
+        var (before, after) = PostingLists.Set(ref content[tree], term, posting, writer, removed);
         content.Count(term.Length, before, after);
         if (Math.Sign(before) == Math.Sign(after) || Stems.KeyOf(content, tree, term) is not { } form) return WriteCost;
         return WriteCost + (after == 0 ? Remove(IndexTree.Stems, form) : Put(IndexTree.Stems, form, []));

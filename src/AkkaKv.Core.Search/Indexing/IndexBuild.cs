@@ -17,12 +17,16 @@ internal sealed class IndexBuild
     private readonly Queue<CollectionItem> _documents = [];
     private long _copiedBytes;
 
-    public IndexBuild(IndexContent content, IndexWorkspace workspace)
+    public IndexBuild(IndexContent content, IndexWorkspace workspace, LoadedIndex? loaded)
     {
+        Loaded = loaded;
         _content = content;
         _batch = new BatchWriter(content, workspace);
         _update = new DocumentUpdate(content, _batch, workspace);
     }
+
+    /// <summary>What the contents have begun with; null if they were empty.</summary>
+    public LoadedIndex? Loaded { get; }
 
     /// <summary>Null until the build begins.</summary>
     public KeyScan? Scan { get; set; }
@@ -63,8 +67,10 @@ internal sealed class IndexBuild
         var slice = (long)SliceWork;
         if (_update.IsDone)
         {
-            _content.DocumentBytes += IndexContent.SizeOf(_documents.Peek());
-            _update.Begin(before: null, _documents.Dequeue(), ref slice);
+            var document = _documents.Dequeue();
+            _content.DocumentBytes += IndexContent.SizeOf(document);
+            if (Loaded?.TryMatch(document, ref slice) == true) slice -= _update.Keep(document);
+            else _update.Begin(before: null, document, ref slice);
             if (_documents.Count == 0) _copiedBytes = 0;
         }
 

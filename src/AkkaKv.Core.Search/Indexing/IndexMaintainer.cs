@@ -26,6 +26,9 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The most indexes whose state one proposal announces, so that it stays small.</summary>
     private const int AnnouncementsMax = 64;
 
+    /// <summary>A build that has passed this share of the keys is not given up for a saved index.</summary>
+    private const double ReplacedProgressMax = 0.5;
+
     private readonly Databases _databases;
     private readonly RemovalPacer _removals = new();
     private readonly BacklogPacer _pacer = new();
@@ -49,6 +52,7 @@ internal class IndexMaintainer : DerivedState
     private bool _isOffThread;
     private bool _mustRecount;
     private volatile bool _lacksMemory;
+    private volatile bool _isClosed;
 
     public IndexMaintainer(Databases databases, KeyHash hash)
     {
@@ -97,6 +101,9 @@ internal class IndexMaintainer : DerivedState
 
     /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
     public bool LacksMemory => _lacksMemory;
+
+    /// <summary>True once the state has been replaced. For any thread.</summary>
+    public bool IsClosed => _isClosed;
 
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
@@ -154,7 +161,7 @@ internal class IndexMaintainer : DerivedState
     public override void Close()
     {
         _limits?.Heap.Report(HeapShare.Indexing, 0);
-        _limits = null;
+        (_limits, _isClosed) = (null, true);
         Readers.CountIn(new HeapTable());
     }
 
@@ -236,6 +243,9 @@ internal class IndexMaintainer : DerivedState
         if (Charges.WasTooLarge(index)) return false;
         UpdateRoom();
         Reading.Work = DocumentValues.WorkMax;
+
+        // An entry never waits for a file.
+        if (index.Load is { IsAccepted: true } load) StartOver(index, load.HasEnded ? load.Result : null);
         while (!IsReadyForLog(index) && !(index.OnlyGrows && Bytes() > bytesMax))
         {
             var slice = SliceWork;
@@ -248,6 +258,7 @@ internal class IndexMaintainer : DerivedState
 
             // The rest of the queue may shrink the index again. A new build only grows, so it finds the size within the limit.
             if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, Room.All)) Discard(index);
+            if (index.UsesFile && LacksRoom()) StartOver(index);
         }
 
         Charges.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
@@ -259,8 +270,9 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
     public void Discard(LiveIndex index)
     {
+        // An index may fit although its file does not.
+        index.IsLost |= !index.UsesFile;
         StartOver(index);
-        index.IsLost = true;
     }
 
     /// <summary>Notes a new index. If it counts as built, a query in the same entry is charged for the build.</summary>
@@ -368,13 +380,14 @@ internal class IndexMaintainer : DerivedState
     {
         if (_unbuilt.Count == 0 && !_lacksMemory) return false;
         var (work, lacksMemory) = (workMax, false);
+        var isLoading = FollowLoads();
         foreach (var listed in _unbuilt)
         {
             var (index, room) = (listed.Index, RoomOf(listed));
-            while (work > 0 && index.Building is not null)
+            while (work > 0 && index.Building is not null && !isLoading)
             {
                 if (Fits(index, room)) Continue(index.Scan ?? NewScanWith(listed), ref work);
-                else if (!TryPostponeBeside(index, ref work)) break;
+                else if (!TryShrinkScan(index, ref work)) break;
             }
 
             lacksMemory |= index.MustBuild && !Fits(index, room);
@@ -406,20 +419,47 @@ internal class IndexMaintainer : DerivedState
     }
 
     /// <summary>
-    /// Leaves the largest other member of an index's scan to a later one, so that some indexes are completed if not all have room.
+    /// Leaves the largest other member of an index's scan to a later one, so that some indexes are completed if not all have room. The
+    /// last member gives up its saved index, which takes more memory than a build.
     /// </summary>
-    private bool TryPostponeBeside(LiveIndex index, ref long work)
+    private bool TryShrinkScan(LiveIndex index, ref long work)
     {
-        if (index.Scan?.Members.Where(one => one != index).MaxBy(static one => one.Usage.TotalBytes) is not { } largest) return false;
+        var largest = index.Scan?.Members.Where(one => one != index).MaxBy(static one => one.Usage.TotalBytes);
+        if (largest is null && !index.UsesFile) return false;
         work -= _unbuilt.Count;
-        StartOver(largest);
+        StartOver(largest ?? index);
         return true;
     }
 
-    private void StartOver(LiveIndex index)
+    /// <summary>Answers the offers of saved indexes, and takes those that have been read. Returns true if others are being read.</summary>
+    private bool FollowLoads()
+    {
+        var isLoading = false;
+        foreach (var listed in _unbuilt)
+        {
+            if (listed.Index is not { Load: { } load } index) continue;
+            if (!load.IsAccepted) Answer(index, load, RoomOf(listed));
+            else if (load.HasEnded) StartOver(index, load.Result);
+            isLoading |= index.Load is not null;
+        }
+
+        return isLoading;
+    }
+
+    private void Answer(LiveIndex index, IndexLoad load, long room)
     {
         var before = index.Usage;
-        index.Discard();
+        var fits = _usage.MemoryBytes - before.MemoryBytes + load.Summary.Bytes <= room;
+        if (fits && !load.HasEnded && index.Progress < ReplacedProgressMax) index.AcceptLoad();
+        else index.RefuseLoad();
+        Recount(index, before);
+        _mustRecount = true;
+    }
+
+    private void StartOver(LiveIndex index, LoadedIndex? loaded = null)
+    {
+        var before = index.Usage;
+        index.Discard(loaded);
         Recount(index, before);
         _mustRecount = true;
     }
@@ -428,12 +468,13 @@ internal class IndexMaintainer : DerivedState
 
     private bool Fits(LiveIndex index, long room) => _usage.MemoryBytes <= room || index.Table.Count == 0;
 
-    /// <summary>Discards indexes until the rest has room: the largest first, and last those that the entry has queried.</summary>
+    /// <summary>Discards indexes until the rest has room: loading ones, then the largest, and last those that the entry queried.</summary>
     private void MakeRoom(LiveIndex? kept)
     {
         if (!LacksRoom()) return;
         var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept && !index.IsEmpty);
-        foreach (var index in others.OrderBy(Charges.IsQueried).ThenByDescending(static one => one.Usage.TotalBytes))
+        var ordered = others.OrderBy(Charges.IsQueried).ThenByDescending(static one => one.UsesFile);
+        foreach (var index in ordered.ThenByDescending(static one => one.Usage.TotalBytes))
             if (ClaimedBytes > Room.All) Discard(index);
     }
 

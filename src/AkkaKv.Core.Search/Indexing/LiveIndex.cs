@@ -38,6 +38,9 @@ internal sealed class LiveIndex
     private long _contentBytes;
     private long _emptyBytes;
 
+    /// <summary>The memory of a saved index that belongs to no key so far. It is not in <see cref="_contentBytes"/>.</summary>
+    private long _loadedBytes;
+
     /// <summary>The memory of the build and the update after the last work.</summary>
     private long _scratchBytes;
 
@@ -45,6 +48,10 @@ internal sealed class LiveIndex
     private long _queuedGrowth;
 
     private volatile IndexBuild? _build;
+    private volatile IndexLoad? _load;
+
+    /// <summary>Null unless the contents have <see cref="IndexContent.Unmatched"/> documents.</summary>
+    private UnmatchedSweep? _sweep;
 
     public LiveIndex(byte[] encoded, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
     {
@@ -96,6 +103,18 @@ internal sealed class LiveIndex
     /// <summary>True if <see cref="Build"/> has nothing to do until the <see cref="Scan"/> advances.</summary>
     public bool AwaitsKeys => _build is { AwaitsKeys: true } && !HasBacklog;
 
+    /// <summary>The saved index that is on offer, or is being read. For any thread.</summary>
+    public IndexLoad? Load => _load;
+
+    /// <summary>True once the index has had a <see cref="Load"/>. For the thread that offers it.</summary>
+    public bool WasOffered { get; private set; }
+
+    /// <summary>True from the acceptance of a <see cref="Load"/> until the build ends or starts over.</summary>
+    public bool UsesFile => _loadedBytes > 0;
+
+    /// <summary>The memory that the index has for its documents. For any thread.</summary>
+    public long EntryBytes => Volatile.Read(ref _contentBytes) - _emptyBytes;
+
     /// <summary>The share of the keys that the build has passed. For any thread.</summary>
     public double Progress => (double)NextPartition / KeyTable.PartitionCount;
 
@@ -124,7 +143,8 @@ internal sealed class LiveIndex
         get
         {
             var (hidden, removed) = (_hidden?.MemoryBytes ?? 0, Math.Max(0, (_hidden?.DocumentBytes ?? 0) - _queuedGrowth));
-            return new(_contentBytes, _contentBytes - ShareOf(removed), _scratchBytes + (_queue?.MemoryBytes ?? 0) + hidden, hidden);
+            var working = _scratchBytes + (_queue?.MemoryBytes ?? 0) + hidden;
+            return new(_contentBytes + _loadedBytes, _contentBytes - ShareOf(removed), working, hidden);
         }
     }
 
@@ -138,7 +158,7 @@ internal sealed class LiveIndex
     public bool IsCurrent => !MustBuild && !HasHidden;
 
     /// <summary>True if the index has nothing to remove, so that its memory can only grow until it is current.</summary>
-    public bool OnlyGrows => _queue is null && _update.IsDone && !HasHidden;
+    public bool OnlyGrows => _queue is null && _update.IsDone && !HasHidden && !UsesFile;
 
     /// <summary>The withdrawn versions that may still have readers; null if there are none.</summary>
     public WithdrawnVersions? Withdrawn { get; private set; }
@@ -220,8 +240,9 @@ internal sealed class LiveIndex
         while (work > 0 && MustBuild && !AwaitsKeys)
         {
             if (HasBacklog) Update(ref work);
-            else _build!.Continue(ref work, mayWait: true);
-            if (_build?.IsDone == true) _build = null;
+            else if (_build!.IsDone) _sweep?.Continue(ref work);
+            else _build.Continue(ref work, mayWait: true);
+            if (_build?.IsDone == true && Content.Unmatched is null) (_build, _sweep) = (null, null);
         }
 
         EndWork(0);
@@ -235,21 +256,38 @@ internal sealed class LiveIndex
         (_isBuilt, IsLost) = (true, false);
     }
 
-    /// <summary>Frees the index's memory. The build starts over; running queries are not disturbed.</summary>
-    [MemberNotNull(nameof(Content), nameof(_update))]
-    public void Discard()
+    /// <summary>Offers a saved index, once. For the thread that reads files.</summary>
+    public void Offer(IndexLoad load) => (WasOffered, _load) = (true, load);
+
+    public void RefuseLoad() => _load = null;
+
+    /// <summary>Gives up what has been built, and counts the memory of the <see cref="Load"/> instead.</summary>
+    public void AcceptLoad()
     {
+        Discard();
+        _loadedBytes = _load!.Summary.Bytes;
+        _load.Accept();
+    }
+
+    /// <summary>Frees the index's memory. The build starts over; running queries are not disturbed.</summary>
+    /// <param name="loaded">What the next build starts from; null for nothing.</param>
+    [MemberNotNull(nameof(Content), nameof(_update))]
+    public void Discard(LoadedIndex? loaded = null)
+    {
+        if (_load is { IsAccepted: true }) _load = null;
         Withdraw();
         Withdrawn?.OnDiscarded();
         _isBuilt = false;
         _queue = null;
         _hidden = null;
         _queuedGrowth = 0;
-        _scratchBytes = 0;
         Content = new IndexContent(Definition);
-        _contentBytes = _emptyBytes = Content.HeapBytes;
+        _emptyBytes = Content.HeapBytes;
+        Content = loaded?.Content ?? Content;
         _update = NewUpdate();
-        _build = new IndexBuild(Content, _workspace);
+        _build = new IndexBuild(Content, _workspace, loaded);
+        _sweep = loaded is null ? null : new UnmatchedSweep(Content, new DirectWriter(Content, _writer));
+        EndWork(0);
 
         // The new trees have no published version.
         _writer.SetItem(null);
@@ -268,6 +306,8 @@ internal sealed class LiveIndex
         ? 0
         : (long)((_contentBytes - _emptyBytes) * Math.Min(1, (double)documentBytes / Content.DocumentBytes));
 
+    private double ShareOf(IdSet ids) => (double)ids.Count / Content.Documents.Count;
+
     private long BeginWork(long work)
     {
         Withdraw();
@@ -277,7 +317,10 @@ internal sealed class LiveIndex
 
     private void EndWork(long spent)
     {
-        (_contentBytes, _scratchBytes) = (Content.HeapBytes, _update.MemoryBytes + (_build?.MemoryBytes ?? 0));
+        var bytes = Content.HeapBytes;
+        var unmatched = Content.Unmatched is { Count: > 0 } ids ? (long)((bytes - _emptyBytes) * ShareOf(ids)) : 0;
+        _loadedBytes = unmatched + (_build?.Loaded?.MatchingBytes ?? 0);
+        (_contentBytes, _scratchBytes) = (bytes - unmatched, _update.MemoryBytes + (_build?.MemoryBytes ?? 0));
         Withdrawn?.OnIndexed(spent);
     }
 

@@ -8,16 +8,17 @@ using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Gateway.Search;
 
-/// <summary>Owns the state of search that is local to this server: cursors, vector graphs and the parts of sharded queries.</summary>
+/// <summary>Owns the local state of search: cursors, vector graphs, saved indexes and the parts of sharded queries.</summary>
 internal sealed class SearchService
 {
     private readonly IReplicaView _view;
     private readonly GraphBuilder _builder;
+    private readonly IndexSaver? _saver;
 
     public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, ILoggingAdapter log)
     {
         var started = settings.Time.GetTimestamp();
-        var files = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => log.Warning("{0}", problem)) : null;
+        var files = settings.GraphDirectory is { } path ? CacheDirectory.OfGraphs(path, Warn) : null;
         Cursors = new CursorTable(new TableCharge(memory, settings.LargeReadLimits.MemoryBytes / 4));
         Graphs = new GraphCache(GraphThresholds.Default, files, settings.Heap);
         Parts = new PartMemory(memory, settings.LargeReadLimits.MemoryBytes);
@@ -28,6 +29,10 @@ internal sealed class SearchService
         };
         _view = view;
         _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);
+        if (settings.IndexDirectory is { } indexes)
+            _saver = new IndexSaver(settings, view, CacheDirectory.OfIndexes(indexes, Warn), log);
+
+        void Warn(string problem) => log.Warning("{0}", problem);
     }
 
     public CursorTable Cursors { get; }
@@ -41,15 +46,21 @@ internal sealed class SearchService
     /// <summary>The values that clients have given to the parameters of <see cref="SearchConfig"/> that have no effect.</summary>
     public ConcurrentDictionary<string, string> IgnoredParameters { get; } = new();
 
-    /// <summary>Deletes idle cursors, and starts to build graphs if that is needed. Runs on the gateway actor's thread.</summary>
+    /// <summary>Deletes idle cursors, and starts the threads of the caches if needed. Runs on the gateway actor's thread.</summary>
     public void Sweep(long now)
     {
         Cursors.Expire(now);
         _builder.Check();
+        _saver?.Check();
     }
 
-    /// <inheritdoc cref="GraphBuilder.Stop"/>
-    public void Stop() => _builder.Stop();
+    /// <inheritdoc cref="CacheWorker.Stop"/>
+    public void Stop()
+    {
+        _builder.Stop();
+        _saver?.Stop();
+        SavedIndexes.Abandon(_view.State);
+    }
 
     /// <summary>Writes the search section of INFO.</summary>
     public void WriteInfo(StringBuilder text)

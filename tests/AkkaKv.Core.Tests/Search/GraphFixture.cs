@@ -7,7 +7,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>A tree of clustered vectors with its graph, and files in memory.</summary>
-internal sealed class GraphFixture(int seed) : IGraphFiles
+internal sealed class GraphFixture(int seed) : ICacheFiles
 {
     public const int Dimensions = 12;
 
@@ -87,12 +87,12 @@ internal sealed class GraphFixture(int seed) : IGraphFiles
         return (double)hits / expected;
     }
 
-    IEnumerable<string> IGraphFiles.List() => [.. Files.Keys];
+    IEnumerable<string> ICacheFiles.List() => [.. Files.Keys];
 
-    T? IGraphFiles.Read<T>(string name, Func<Stream, T?> read)
+    T? ICacheFiles.Read<T>(string name, Func<Stream, T?> read)
         where T : class => read(new MemoryStream(Files[name]));
 
-    bool IGraphFiles.TryWrite(string name, long bytes, Action<Stream> write)
+    bool ICacheFiles.TryWrite(string name, long bytes, Action<Stream> write)
     {
         using var output = new MemoryStream();
         write(output);
@@ -101,5 +101,5 @@ internal sealed class GraphFixture(int seed) : IGraphFiles
         return true;
     }
 
-    void IGraphFiles.Delete(string name) => Files.Remove(name);
+    void ICacheFiles.Delete(string name) => Files.Remove(name);
 }

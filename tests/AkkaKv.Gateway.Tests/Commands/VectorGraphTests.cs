@@ -62,8 +62,8 @@ public sealed class VectorGraphTests : IDisposable
     {
         var warnings = new List<string>();
         File.WriteAllText(_folder.At("file"), "");
-        var blocked = new GraphDirectory(_folder.At("file"), warnings.Add);
-        var full = new GraphDirectory(_folder.At("graphs"), warnings.Add);
+        var blocked = CacheDirectory.OfGraphs(_folder.At("file"), warnings.Add);
+        var full = CacheDirectory.OfGraphs(_folder.At("graphs"), warnings.Add);
 
         Assert.False(blocked.TryWrite("1", bytes: 1, static output => output.WriteByte(1)));
         Assert.False(full.TryWrite("1", bytes: 1L << 60, static output => output.WriteByte(1)));
@@ -77,7 +77,7 @@ public sealed class VectorGraphTests : IDisposable
     [Fact]
     public void Closing_the_directory_ends_a_save_and_a_load_and_keeps_only_complete_files()
     {
-        var (directory, piece, written) = (new GraphDirectory(_folder.At("graphs"), Assert.Fail), new byte[1_000], 0);
+        var (directory, piece, written) = (CacheDirectory.OfGraphs(_folder.At("graphs"), Assert.Fail), new byte[1_000], 0);
         void WriteMegabytes(Stream output)
         {
             for (written = 0; written < 4_000_000; written += piece.Length) output.Write(piece.AsSpan());

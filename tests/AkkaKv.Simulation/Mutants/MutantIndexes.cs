@@ -59,6 +59,29 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
         }
     }
 
+    /// <summary>Gives each document of a saved index the fingerprint that its key has now.</summary>
+    internal sealed class MatchesByKey(KeyValueState state) : MutantIndexes(state)
+    {
+        public override bool Step(bool mayBuild, bool isOffThread = false)
+        {
+            foreach (var (_, index, _) in Catalog.All)
+                if ((index.Load?.Result ?? index.Building?.Loaded) is { } loaded) Forge(index, loaded);
+            return base.Step(mayBuild, isOffThread);
+        }
+
+        private static void Forge(LiveIndex index, LoadedIndex loaded)
+        {
+            var hasher = new DocumentHasher(index.Comparer.Hash);
+            for (var saved = loaded.Fingerprints.First; saved.IsFound; saved.MoveNext())
+            {
+                if (!loaded.Content.Documents.TryGet(saved.Key[sizeof(uint)..], out var record)) continue;
+                var key = new DocumentRecord(record).Key;
+                if (index.Table.Find(key, index.Table.Hash(key), ItemAccess.Copy) is not CollectionItem current) continue;
+                loaded.Fingerprints = loaded.Fingerprints.Put(saved.Key, BitConverter.GetBytes(hasher.FingerprintOf(current) ?? 0), null);
+            }
+        }
+    }
+
     internal sealed class UsesOwnRoom(KeyValueState state) : MutantIndexes(state)
     {
         public override bool TryComplete(LiveIndex index, long bytesMax, bool countsAll) => base.TryComplete(index, Room.All, countsAll);

@@ -19,8 +19,14 @@ internal static class SearchMutants
         {
             Rules = static (_, _) => new MutantRules { ReadsIgnorePending = true },
         },
-        Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state) },
-        Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 11 },
+        Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state), FirstSeed = 17 },
+        Of("a saved index keeps a changed document") with
+        {
+            AdjustPlan = static plan => plan with { Searches = true },
+            Indexes = static state => new MutantIndexes.MatchesByKey(state),
+            FirstSeed = 3,
+        },
+        Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 8 },
         Of("an index ignores the language of a document") with { BeforeQuery = ForgetForeignForms },
         Of("an index is published with a backlog") with
         {
@@ -36,7 +42,7 @@ internal static class SearchMutants
         {
             MisreadQuery = static command => [.. command.Select(static argument => argument == "__key" ? "absent" : argument)],
         },
-        Of("a transaction's second query sees a later instant") with { OpensSecondQueryLate = true, FirstSeed = 3 },
+        Of("a transaction's second query sees a later instant") with { OpensSecondQueryLate = true, FirstSeed = 4 },
         Of("a query in the log goes by its server's heap", Divergence, SearchWorkload.SmallHeapBytes) with
         {
             Indexes = static state => new MutantIndexes.UsesOwnRoom(state),
@@ -48,15 +54,15 @@ internal static class SearchMutants
         Of("a query in the log pays for its server's hidden documents", Divergence) with
         {
             Indexes = static state => new MutantIndexes.SkipsPurge(state),
-            FirstSeed = 17,
+            FirstSeed = 6,
         },
-        Of("a query misses the vectors written since its graph's version") with { MisreadGraph = IgnoreNewerVectors, FirstSeed = 5 },
+        Of("a query misses the vectors written since its graph's version") with { MisreadGraph = IgnoreNewerVectors, FirstSeed = 21 },
         Of("a query misses the vectors that its graph has not reached") with
         {
             MisreadGraph = static (version, _) => new(version.Graph, version.Tree, pending: []),
-            FirstSeed = 7,
+            FirstSeed = 17,
         },
-        Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 9 },
+        Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 3 },
         Of("a hybrid query ignores the filter of its neighbours", "R34: wrong keys of a hybrid query") with
         {
             MisreadQuery = static command => [.. command.Select((argument, at) => at > 0 && command[at - 1] == "FILTER" ? "*" : argument)],

@@ -66,4 +66,13 @@ internal enum SearchEvent
 
     /// <summary>A running replica replaced its state with a snapshot that has an index.</summary>
     SnapshotInstalled,
+
+    /// <summary>A replica's step ended while a build had kept some documents of a saved index.</summary>
+    SavedDocumentsKept,
+
+    /// <summary>A replica's step ended while a build was removing the changed documents of a saved index.</summary>
+    SavedDocumentsSwept,
+
+    /// <summary>A damaged file of an index was deleted.</summary>
+    SavedIndexDamaged,
 }

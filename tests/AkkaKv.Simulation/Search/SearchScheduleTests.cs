@@ -1,3 +1,5 @@
+using AkkaKv.Simulation.Mutants;
+using AkkaKv.Simulation.World;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Search;
@@ -11,17 +13,26 @@ public sealed class SearchScheduleTests(ITestOutputHelper output)
         var counts = Enum.GetValues<SearchEvent>().ToDictionary(static what => what, static _ => 0);
         var (snapshots, faults, evicted) = (0, 0, 0L);
 
-        Schedules.AssertAllPass(from: 980_045, LongRun.Count(48, 200), new ScheduleOptions { Searches = true }, cluster =>
+        Schedules.AssertAllPass(from: 980_045, LongRun.Count(48, 200), new ScheduleOptions { Searches = true }, Count);
+
+        // Hardly any of those has an index that exceeds the ceiling.
+        var smallHeap = Mutant.None with
         {
-            foreach (var what in Enum.GetValues<SearchEvent>()) counts[what] += cluster.Search!.Events[(int)what];
-            (snapshots, faults) = (snapshots + cluster.Snapshots, faults + cluster.FaultCount);
-            evicted += cluster.Checks.Reference.State!.EvictedCount;
-        });
+            AdjustPlan = static plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500, SmallHeapBytes = 700_000 },
+        };
+        Schedules.AssertAllPass(from: 1, count: 20, new ScheduleOptions { Mutant = smallHeap }, Count);
 
         var coverage = $"{string.Join(", ", counts)}, {snapshots} snapshots, {faults} faults, {evicted} evicted keys";
         output.WriteLine(coverage);
         Assert.True(
             counts.Values.Min() >= 3 && counts[SearchEvent.QueryOvertaken] > 100 && snapshots > 20 && faults > 50 && evicted > 0,
             $"Too little coverage: {coverage}");
+
+        void Count(SimulatedCluster cluster)
+        {
+            foreach (var what in Enum.GetValues<SearchEvent>()) counts[what] += cluster.Search!.Events[(int)what];
+            (snapshots, faults) = (snapshots + cluster.Snapshots, faults + cluster.FaultCount);
+            evicted += cluster.Checks.Reference.State!.EvictedCount;
+        }
     }
 }

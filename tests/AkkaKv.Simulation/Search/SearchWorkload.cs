@@ -28,6 +28,7 @@ internal sealed class SearchWorkload
     private readonly int _firstPace;
     private readonly SearchWriter[] _writers;
     private readonly SearchReader[] _readers;
+    private readonly SimulatedIndexFiles[] _indexFiles;
     private readonly Dictionary<SearchSchema, SearchHistory> _histories =
         SearchSchema.All.ToDictionary(static schema => schema, static schema => new SearchHistory(schema));
 
@@ -44,6 +45,7 @@ internal sealed class SearchWorkload
         _writers = [.. Enumerable.Range(0, 3).Select(_ => new SearchWriter(cluster, this, random.Fork()))];
         _readers = [.. Enumerable.Range(0, 4).Select(_ => new SearchReader(cluster, this, random.Fork()))];
         Graphs = new SimulatedGraphs(cluster);
+        _indexFiles = [.. cluster.Servers.Select(_ => new SimulatedIndexFiles(this))];
         cluster.ReplicaStepped += CountIndexWork;
     }
 
@@ -69,7 +71,7 @@ internal sealed class SearchWorkload
         ClientsPerServer = 0,
         Keys = 0,
         Transfers = 0,
-        SmallHeapBytes = random.Chance(0.2) || plan.SmallHeapBytes > 0 ? SmallHeapBytes : 0,
+        SmallHeapBytes = random.Chance(0.2) && plan.SmallHeapBytes == 0 ? SmallHeapBytes : plan.SmallHeapBytes,
         Budget = random.Chance(0.3) ? plan.Budget with { WorkBytes = Math.Min(plan.Budget.WorkBytes, 2_000) } : plan.Budget,
         Steps = 3 * plan.Steps,
         LogTailBytes = Math.Max(plan.LogTailBytes, 10 * Plan.LogTailBytesToCrash),
@@ -93,6 +95,7 @@ internal sealed class SearchWorkload
         if (_cluster.Mutant.Indexes is { } create) MutantIndexes.Install(replica.State, create);
         replica.State.Indexes.Pace = _random.Chance(0.1) ? pace with { StepWork = 10_000 } : pace;
         Graphs.BeforeReplicaStep(server);
+        _indexFiles[server.Id.Ordinal].BeforeReplicaStep(server);
         ref var before = ref _before[server.Id.Ordinal];
         var isReplaced = before.Generation == server.Generation && before.State != replica.State && !replica.State.IsMetadataOnly;
         Count(SearchEvent.SnapshotInstalled, isReplaced && _listed.Count > 0);

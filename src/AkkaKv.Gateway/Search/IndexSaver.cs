@@ -1,0 +1,46 @@
+using Akka.Event;
+using AkkaKv.Core;
+using AkkaKv.Core.Search;
+using AkkaKv.Polling;
+
+namespace AkkaKv.Gateway.Search;
+
+/// <summary>Runs the thread that saves and loads a server's search indexes (rule R34).</summary>
+internal sealed class IndexSaver : CacheWorker
+{
+    /// <summary>The interval of the steps while a file is about to be loaded.</summary>
+    private static readonly TimeSpan LoadPause = TimeSpan.FromMilliseconds(20);
+
+    private readonly IReplicaView _view;
+    private readonly CacheDirectory _files;
+    private readonly SavedIndexes _saved;
+
+    public IndexSaver(GatewaySettings settings, IReplicaView view, CacheDirectory files, ILoggingAdapter log)
+        : base("akkakv-indexes", files, log, "A search index could not be saved or loaded; it is built from the keys instead")
+    {
+        (_view, _files) = (view, files);
+        _saved = new SavedIndexes(files, settings.Build, settings.Heap, settings.Time.GetMilliseconds, line => log.Info("{0}", line));
+    }
+
+    protected override bool HasWork => _saved.HasWorkIn(_view.State);
+
+    /// <summary>
+    /// Returns the disk space that further files may take; negative if the existing ones must be deleted. A save leaves room for another
+    /// copy of the data, so it does not cause the shortage that would delete it.
+    /// </summary>
+    /// <param name="freeBytes">The space beside the reserve; null if it is unknown.</param>
+    public static long SpareBytes(DiskRoom room, long? freeBytes, long dataBytes) =>
+        room != DiskRoom.Enough || freeBytes < CacheDirectory.FreeBytesMin
+            ? -1
+            : Math.Max(0, ((freeBytes ?? 0) - CacheDirectory.FreeBytesMin - dataBytes) / 2);
+
+    protected override TimeSpan? Work()
+    {
+        var state = _view.State;
+        if (_saved.Step(state, SpareBytes(_view.Status.Room, _files.FindFreeBytes(), state.MemoryBytes)))
+            return LoadPause;
+        return _saved.IsEmpty && !HasWork ? null : IdlePause;
+    }
+
+    protected override void OnFailed() => SavedIndexes.Abandon(_view.State);
+}
