@@ -24,14 +24,12 @@ internal sealed class KeyValueActor : ReplicationShell
     /// <summary>The last claim that has arrived while the storage was being recovered.</summary>
     private Claim? _earlyClaim;
 
-    /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
-    private LogIndex? _compactAt;
-
     // Null until the storage is recovered.
     private Replica? _replica;
     private ReplicaStorage? _storage;
     private LogWriter? _writer;
     private SnapshotFiles? _snapshots;
+    private OwnSnapshots? _own;
     private SnapshotTransfer? _lastRejectedTransfer;
     private IActorRef? _stopRequester;
     private bool _stopped;
@@ -141,10 +139,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 replica.Kill(kill);
                 return true;
             case CompactLog:
-                _compactAt = replica.State.AppliedIndex;
-                if (_storage!.Log.Base.Index < _compactAt)
-                    _schedule.OnRequested();
-                ReportCompaction();
+                _own!.Compact(replica.State.AppliedIndex);
                 return true;
             case ChangeMembers change:
                 replica.ChangeMembers(change);
@@ -166,23 +161,9 @@ internal sealed class KeyValueActor : ReplicationShell
                 replica.OnDiskSpace(change.Value);
                 _schedule.OnDiskSpaceChanged(change.Value);
                 return true;
-            case SnapshotTaken taken:
-                if (Options.View.IsSnapshotUnreadable)
-                    Log.Info("A snapshot has been verified again, so the log before it is no longer kept");
-                Options.View.IsSnapshotUnreadable = false;
-                _schedule.OnTaken(taken.Length);
-                _writer!.Checkpoint(taken.Position);
-                return true;
-            case SnapshotFailed missed:
-                Log.Warning("Could not write a snapshot: {0}", missed.Reason);
-                _schedule.OnFailed();
-                return true;
-            case SnapshotUnreadable unreadable:
-                Log.Error(
-                    "A new snapshot did not read back correctly, and was discarded. The previous one and the whole log after it are kept, "
-                    + "so the log grows until a snapshot succeeds. {0}", unreadable.Reason);
-                Options.View.IsSnapshotUnreadable = true;
-                _schedule.OnFailed();
+            case TransferDamaged damaged:
+                _own!.OnDamage(damaged.Damage);
+                replica.OnSnapshotUnreadable(damaged.Transfer);
                 return true;
             case SnapshotRejected refused:
                 // The sender retries the transfer, so log each transfer only once.
@@ -194,7 +175,7 @@ internal sealed class KeyValueActor : ReplicationShell
             case Checkpointed checkpointed:
                 replica.OnSnapshotTaken(checkpointed.Position);
                 OpenRequestedSnapshots();
-                ReportCompaction();
+                _own!.ReportCompaction();
                 return true;
             case ReplicaCallback step:
                 step.Apply(replica);
@@ -243,7 +224,12 @@ internal sealed class KeyValueActor : ReplicationShell
     }
 
     private Replica CreateReplica(ReplicationSettings settings, ReplicaStorage storage, RecoveredReplica recovered) =>
-        new(settings, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = storage.Log };
+        new(settings, recovered, RandomNonce(), Options.Clock)
+        {
+            Changes = Options.View.Changes,
+            Log = storage.Log,
+            MustWaitForDisk = storage.Checkpoints.MustApplyingWait,
+        };
 
     private void OnRecovered(RecoveryResult recovered)
     {
@@ -258,8 +244,10 @@ internal sealed class KeyValueActor : ReplicationShell
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _storage = storage;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log, Options.OnFatal));
-        _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
+        long? snapshotLength = storage.Log.Base == LogPosition.Start ? null : storage.SnapshotSize.Bytes;
+        _schedule.OnRecovered(storage.Log.Base.Index, snapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
         _snapshots = recovered.Snapshots;
+        _own = new OwnSnapshots(Options, _schedule, storage, _writer, _snapshots, Self, Log);
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);
@@ -317,7 +305,7 @@ internal sealed class KeyValueActor : ReplicationShell
         }
         else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork)
         {
-            ConsiderSnapshot(replica);
+            _own!.Consider(replica);
         }
 
         if (!replica.IsExecutingLargeWork)
@@ -327,43 +315,6 @@ internal sealed class KeyValueActor : ReplicationShell
         if (replica.MustFlushAgain)
             RequestFlushAfterOthers();
         TickAt(replica.NextWake);
-    }
-
-    private void ConsiderSnapshot(Replica replica)
-    {
-        _writer!.SetStateSnapshotBytes(replica.State.SnapshotBytes, replica.State.AppliedIndex);
-        _schedule.OnApplied(replica.State.AppliedIndex);
-
-        // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
-        if (!replica.IsReceivingSnapshot && _schedule.IsDue)
-            TakeSnapshot(replica);
-    }
-
-    private void TakeSnapshot(Replica replica)
-    {
-        _schedule.OnStarted();
-        var view = replica.State.OpenView();
-        view.IsOwnSnapshot = true;
-        if (replica.AwaitsNextSnapshot)
-            Log.Warning("Large changes have interrupted the last snapshots, so writes wait until this one is written");
-        _snapshots!.TakeAsync(view, replica.Status.ClusterId).PipeTo(
-            Self,
-            success: taken => new SnapshotTaken(taken.Position, taken.Length),
-            failure: failure => failure switch
-            {
-                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => new SnapshotFailed(failure.Message),
-                SnapshotDamagedException or DamagedDataException => new SnapshotUnreadable(failure.Message),
-                _ => new Failed(failure),
-            });
-    }
-
-    private void ReportCompaction()
-    {
-        var covered = _storage!.Log.Base.Index;
-        if (_compactAt is not { } wanted || covered < wanted)
-            return;
-        _compactAt = null;
-        Log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
     }
 
     private void Start(Effect effect)
@@ -378,7 +329,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 OpenSnapshot(e);
                 break;
             case Effect.ReadSnapshot e:
-                RunOutgoing(() => work.Read(e.Transfer, e.Offset, e.Length), bytes => new ReplicaCallback(
+                RunOutgoing(e.Transfer, () => work.Read(e.Transfer, e.Offset, e.Length), bytes => new ReplicaCallback(
                     replica => replica.OnSnapshotRead(e.Transfer, e.Offset, bytes)));
                 break;
             case Effect.CloseSnapshot e:
@@ -434,7 +385,7 @@ internal sealed class KeyValueActor : ReplicationShell
             return;
         }
 
-        RunOutgoing(() => work.Open(effect.Transfer), opened => new ReplicaCallback(
+        RunOutgoing(effect.Transfer, () => work.Open(effect.Transfer), opened => new ReplicaCallback(
             replica => replica.OnSnapshotOpened(effect.Transfer, opened.Position, opened.Length)));
     }
 
@@ -449,8 +400,11 @@ internal sealed class KeyValueActor : ReplicationShell
     private void Run<T>(Func<T> work, Func<T, object> success) =>
         Task.Run(work).PipeTo(Self, success: success, failure: failure => new Failed(failure));
 
-    private void RunOutgoing<T>(Func<T> work, Func<T, object> success) =>
-        _snapshots!.Outgoing.Add(work, done => done.PipeTo(Self, success: success, failure: failure => new Failed(failure)));
+    // The state is still in memory, so damage in its files is repaired by a new snapshot.
+    private void RunOutgoing<T>(SnapshotTransfer transfer, Func<T> work, Func<T, object> success) =>
+        _snapshots!.Outgoing.Add(work, done => done.PipeTo(
+            Self, success: success,
+            failure: failure => failure is DamagedDataException damage ? new TransferDamaged(transfer, damage) : new Failed(failure)));
 
     // Received bytes may be corrupt and a full disk may be freed, so neither is fatal: the transfer is retried.
     private void RunIncoming<T>(SnapshotTransfer transfer, Func<T> work, Func<T, object> success) =>
@@ -488,13 +442,9 @@ internal sealed class KeyValueActor : ReplicationShell
 
     internal sealed record Checkpointed(LogPosition Position);
 
-    private sealed record SnapshotTaken(LogPosition Position, long Length);
-
-    private sealed record SnapshotFailed(string Reason);
-
-    private sealed record SnapshotUnreadable(string Reason);
-
     private sealed record SnapshotRejected(SnapshotTransfer Transfer, string Reason);
 
-    private sealed record ReplicaCallback(Action<Replica> Apply);
+    private sealed record TransferDamaged(SnapshotTransfer Transfer, DamagedDataException Damage);
+
+    internal sealed record ReplicaCallback(Action<Replica> Apply);
 }

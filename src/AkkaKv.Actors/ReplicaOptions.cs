@@ -34,8 +34,11 @@ internal sealed record ReplicaOptions
     /// <summary>This server's durable storage. The caller owns it, and disposes it after the actors have stopped.</summary>
     public required StorageLoader Storage { get; init; }
 
-    /// <summary>The bytes of entries after which a snapshot is due, unless the last snapshot was larger.</summary>
+    /// <summary>The bytes of entries after which a snapshot is due, unless it would write much more.</summary>
     public required long SnapshotAfter { get; init; }
+
+    /// <summary>The time from a start or a scrub until the next scrub.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(1);
 
     public required IClock Clock { get; init; }
 

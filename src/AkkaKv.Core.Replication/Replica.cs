@@ -166,6 +166,18 @@ internal sealed class Replica : IReplicaView
         init => State.Feed = field = value;
     } = new();
 
+    /// <summary>Asked before each batch of entries. True postpones it, until a checkpoint has freed disk space (rule R19).</summary>
+    public Func<KeyValueState, bool> MustWaitForDisk
+    {
+        init => _applier.MustWaitForDisk = value;
+    }
+
+    /// <summary>True while committed entries wait because of <see cref="MustWaitForDisk"/>.</summary>
+    public bool WaitsForDisk => _applier.WaitsForDisk;
+
+    /// <summary>The last entry that all members have, as far as the leader has reported; zero if it has not.</summary>
+    public LogIndex SlowestMember => _leader.SlowestMatch;
+
     /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 
@@ -406,6 +418,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>Receives the result of <see cref="Effect.ReadSnapshot"/>. The host must not modify the bytes afterwards.</summary>
     public void OnSnapshotRead(SnapshotTransfer transfer, long offset, ReadOnlyMemory<byte> bytes) =>
         _snapshots.Sender.OnRead(transfer, offset, bytes);
+
+    /// <summary>Ends an outgoing transfer whose files are damaged. The next order gets the snapshot that replaces them.</summary>
+    public void OnSnapshotUnreadable(SnapshotTransfer transfer) => _snapshots.Sender.Cancel(transfer);
 
     /// <summary>Receives the result of <see cref="Effect.WriteSnapshot"/>.</summary>
     /// <param name="transfer">The effect's transfer.</param>

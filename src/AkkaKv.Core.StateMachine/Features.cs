@@ -81,6 +81,7 @@ internal sealed record Features
         KeepsPackedFloats = true,
         HasCorrectedQueries = true,
         HasExtendedDefinitions = true,
+        HasCheckpoints = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -231,6 +232,9 @@ internal sealed record Features
 
     /// <summary>Definitions of derived state may have a form that level 6 cannot decode, so shard 0 records each shard's level.</summary>
     public bool HasExtendedDefinitions { get; private init; }
+
+    /// <summary>Servers store and send their snapshots as checkpoints (rule R37).</summary>
+    public bool HasCheckpoints { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -163,6 +163,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
+                DataFileBytes = Math.Min(Options.LogSegmentSize / 2, StorageOptions.DataFileBytesMax),
                 PrepareInBackground = !Options.IsTemporary,
                 HasDiskReserve = !Options.IsTemporary,
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,

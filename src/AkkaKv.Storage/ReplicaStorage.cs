@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Recovery;
 using AkkaKv.Storage.Snapshots;
@@ -12,8 +13,8 @@ namespace AkkaKv.Storage;
 /// <summary>
 /// A server's persistent state. It is opened and recovered at startup, and stays locked until the server stops. The directory contains
 /// <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (the preallocated next segment),
-/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files and old segments that will be reused, <c>roster</c>
-/// once the servers have changed, and <c>distrusted</c> if the storage must not be used again.
+/// <c>snapshot-&lt;index&gt;.kv</c> and its <c>data-*.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files and old segments that will
+/// be reused, <c>roster</c> once the servers have changed, and <c>distrusted</c> if the storage must not be used again.
 /// </summary>
 /// <remarks>
 /// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
@@ -21,20 +22,17 @@ namespace AkkaKv.Storage;
 /// </remarks>
 internal sealed class ReplicaStorage : IDisposable
 {
+    /// <summary>For a member that lags, the log is retained up to the data divided by this number. A snapshot is faster beyond.</summary>
+    private const int RetainedLogDivisor = 4;
+
     private readonly IDisposable _lock;
     private readonly IFileSystem _files;
     private readonly DiskReserve _reserve;
     private readonly int _segmentBytes;
-    private readonly long _lateGrowthBytesMin;
     private readonly int _retainedSegments;
     private readonly NotableEntries _notable;
     private KeyValueState? _state;
-    private DiskRoom _diskSpace = DiskRoom.Enough;
-    private long _cleanupDueAt;
-    private long _stateBytes;
-    private long _stateIndex;
-    private long _cleanupDueAtStateBytes;
-    private volatile bool _isSegmentRefused;
+    private long _slowestMember = LogIndex.End.Value;
 
     private ReplicaStorage(
         IDisposable directoryLock, IFileSystem files, StorageOptions options, StorageIdentity identity,
@@ -44,7 +42,6 @@ internal sealed class ReplicaStorage : IDisposable
         _files = files;
         _reserve = new DiskReserve(files, options.HasDiskReserve);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
-        _lateGrowthBytesMin = options.LateGrowthBytesMin;
         Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? CreateSnapshotThrottle : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
@@ -53,11 +50,13 @@ internal sealed class ReplicaStorage : IDisposable
         try
         {
             var content = recovered.Content;
-            if (preloader?.Take(content.Base) is { } loaded) (_state, SnapshotLength) = (loaded.State, loaded.Length);
+            if (preloader?.Take(content.Base) is { } loaded) _state = loaded.State;
             else VerifySnapshot(content.Base);
             Snapshots.DropAllExcept(content.Base.Index);
             Identity = UpdateIdentity(identity, content);
             Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasNext));
+            Budget = new DiskBudget(files, options, Snapshots, Log);
+            Checkpoints = new Checkpointer(Snapshots, Budget, options);
             Log.Start();
         }
         catch
@@ -73,6 +72,10 @@ internal sealed class ReplicaStorage : IDisposable
     public WriteAheadLog Log { get; }
 
     public SnapshotDirectory Snapshots { get; }
+
+    public DiskBudget Budget { get; }
+
+    public Checkpointer Checkpoints { get; }
 
     /// <summary>The entries after the snapshot, read from disk as they are enumerated. Nothing may be written meanwhile.</summary>
     /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
@@ -92,23 +95,21 @@ internal sealed class ReplicaStorage : IDisposable
         }
     }
 
-    /// <summary>The length of the snapshot that was current at startup, or null if there was none.</summary>
-    public long? SnapshotLength { get; private set; }
+    /// <summary>The size of the current snapshot. Readable from any thread.</summary>
+    public SnapshotSize SnapshotSize => Snapshots.Measure(Log.Base.Index).Current;
+
+    /// <summary>True if the current snapshot is known to be damaged, so that a restart would fail. Readable from any thread.</summary>
+    public bool IsSnapshotDamaged => Snapshots.IsDamaged(Log.Base.Index);
+
+    /// <summary>The last entry that all members are known to have. The host sets it, on any thread.</summary>
+    public LogIndex SlowestMember
+    {
+        get => new(Volatile.Read(ref _slowestMember));
+        set => Volatile.Write(ref _slowestMember, value.Value);
+    }
 
     /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
     public string? DiscardedInto { get; private set; }
-
-    /// <summary><see cref="StateSnapshotBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
-    private long ExpectedSnapshotBytes => StateSnapshotBytes + (StateSnapshotBytes / 1_000);
-
-    /// <summary>
-    /// Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users. Data counts twice,
-    /// because a snapshot is written beside the previous one.
-    /// </summary>
-    private long LateGrowthBytes => Math.Max(_segmentBytes / 2, 2 * _lateGrowthBytesMin);
-
-    /// <summary>A snapshot frees about as much log as there is data. The reserve is as large, so spares take no extra space.</summary>
-    private long SpareBytesMax => StateSnapshotBytes + (2L * _segmentBytes);
 
     /// <summary>Locks the directory and recovers the storage. An empty directory becomes uninitialized storage.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
@@ -171,6 +172,7 @@ internal sealed class ReplicaStorage : IDisposable
 
         // Drop the reference. Otherwise the storage would keep this state alive after the replica has replaced it.
         _state = null;
+        Budget.State = (state.Size, state.AppliedIndex);
         var entries = new StartupEntries(Log, _notable, tailBytes);
         return new RecoveredReplica
         {
@@ -210,51 +212,35 @@ internal sealed class ReplicaStorage : IDisposable
     }
 
     /// <summary>
-    /// The size that a snapshot of the replica's state would have now. The log alone does not bound it, because a short command such as
-    /// SETBIT can add much data. The host sets it, on any thread.
-    /// </summary>
-    public long StateSnapshotBytes
-    {
-        get => Volatile.Read(ref _stateBytes);
-        set => Volatile.Write(ref _stateBytes, value);
-    }
-
-    /// <summary>
-    /// The last entry that <see cref="StateSnapshotBytes"/> includes. The host sets it after that size, on any thread. Until it does, the
-    /// whole log after the snapshot counts as growth of the data.
-    /// </summary>
-    public LogIndex StateIndex
-    {
-        get => new(Volatile.Read(ref _stateIndex));
-        set => Volatile.Write(ref _stateIndex, value.Value);
-    }
-
-    /// <summary>
-    /// True if the log or the data has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
-    /// </summary>
-    public bool IsCleanupDue =>
-        Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtStateBytes) <= StateSnapshotBytes;
-
-    /// <summary>
     /// Copies the cluster id to the identity file, deletes old snapshots and the segments that only they needed, and reserves disk space
     /// for the next snapshot. Call it at startup, after the cluster or the current snapshot has changed durably, when
-    /// <see cref="IsCleanupDue"/> is set, and periodically while disk space is low. Callable from any thread, but not concurrently.
+    /// <see cref="DiskBudget.IsUpdateDue"/>, and periodically while disk space is low. Callable from any thread, but not concurrently.
     /// </summary>
     /// <param name="pause">Throttles deletion; null for no throttling. See <see cref="IFileSystem.DeleteDurably"/>.</param>
     /// <returns>The disk space status.</returns>
     public DiskRoom CleanUp(Action<TimeSpan>? pause = null)
     {
         Identity = UpdateIdentity(Identity, Log.Content);
-        Snapshots.DropBefore(Log.Base.Index);
+        var written = Budget.LastCheckpoint is { Stage: CheckpointStage.Written } found ? found : null;
+        var current = Log.Base.Index;
+        var awaitsReaders = Snapshots.HasObsoleteReaders(current);
+        Snapshots.DropBefore(current);
 
         // Retain the log after any snapshot that is being transferred. Otherwise the follower would need a new snapshot each time it
         // finishes one.
-        Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments, TryKeepAsSpare);
-        while (_reserve.TakeSpare(keptBytes: SpareBytesMax) is { } spare) _files.DeleteDurably(spare, pause);
-        _diskSpace = UpdateReserve();
-        if (_diskSpace == DiskRoom.Enough) return _diskSpace;
-        Log.DropThrough(Log.Base.Index, pause);
-        return _diskSpace = UpdateReserve();
+        var covered = LogIndex.Min(current, Snapshots.OldestOpen());
+        var forSlowest = (int)(Budget.State.Size.Bytes / RetainedLogDivisor / _segmentBytes);
+        Log.DropThrough(LogIndex.Min(covered, SlowestMember), pause, _retainedSegments, TryKeepAsSpare);
+        Log.DropThrough(covered, pause, Math.Max(_retainedSegments, forSlowest), TryKeepAsSpare);
+        while (_reserve.TakeSpare(keptBytes: Budget.SpareBytesMax) is { } spare) _files.DeleteDurably(spare, pause);
+        if (Budget.Update(current, awaitsReaders) != DiskRoom.Enough)
+        {
+            Log.DropThrough(current, pause);
+            Budget.Update(current, awaitsReaders);
+        }
+
+        if (written is not null && written.Position.Index <= current) written.Stage = CheckpointStage.Done;
+        return Budget.Room;
     }
 
     /// <summary>
@@ -359,60 +345,17 @@ internal sealed class ReplicaStorage : IDisposable
 
     private ISegmentSource OpenSource(StorageOptions options, bool hasNext)
     {
-        var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasNext, TryAdmitSegment);
+        var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasNext, () => Budget.TryAdmitSegment());
         return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
     }
 
-    /// <summary>
-    /// Returns the most that the next snapshot takes, and the space that the log must leave so that this snapshot and all later ones fit
-    /// (rule R19). Callable from any thread.
-    /// </summary>
-    private (long Next, long Needed) MeasureSnapshots()
-    {
-        // Measure the log first, so that a concurrent checkpoint can only enlarge the result.
-        var log = Log.BytesAfter(Log.Base.Index);
-        var unapplied = Log.BytesAfter(LogIndex.Max(StateIndex, Log.Base.Index));
-        var (current, pending) = Snapshots.Measure(Log.Base.Index);
-
-        // The state lacks entries that are not applied yet, and all data while a snapshot is loading.
-        var expected = ExpectedSnapshotBytes;
-        var next = Math.Max(expected, Math.Min(current + log, Math.Max(current, expected) + unapplied));
-
-        // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
-        // entries in the segment in which it ends.
-        var freed = Math.Max(0, log - _segmentBytes);
-        var growth = Math.Max(0, next - current - freed);
-        return (next, Math.Max(0, next + growth + LateGrowthBytes - pending));
-    }
-
-    /// <summary>Returns whether the log may create another segment. Callable from any thread.</summary>
-    private bool TryAdmitSegment()
-    {
-        var isAdmitted = _reserve.TryHold(SpaceThatTheLogLeaves() + _segmentBytes);
-        _isSegmentRefused = !isAdmitted;
-        return isAdmitted;
-    }
-
-    /// <summary>The log leaves the space for snapshots, unless waiting for a snapshot would gain nothing.</summary>
-    private long SpaceThatTheLogLeaves()
-    {
-        // No snapshot frees the only segment.
-        if (Log.Summary.Segments == 1) return 0;
-
-        // Data that has outgrown the disk must be deleted first, and that takes log. An older snapshot that is still being sent is about
-        // to free its space. No room is left for late growth then, because no snapshot could hold it.
-        var isOutgrown = Snapshots.OldestOpen() >= Log.Base.Index
-            && !_reserve.TryHold(ExpectedSnapshotBytes - Snapshots.Measure(Log.Base.Index).Pending);
-        return isOutgrown ? _segmentBytes / 2 : MeasureSnapshots().Needed;
-    }
-
-    /// <summary>Throttles a snapshot, unless it falls behind the log, or the log needs the segments that it frees.</summary>
+    /// <summary>Throttles a snapshot, unless it falls behind the log, or writes need the space that it frees.</summary>
     private IoThrottle CreateSnapshotThrottle()
     {
         var pace = new SnapshotPace(Log.Written, freeLogBytes: _segmentBytes);
         return new IoThrottle(time =>
         {
-            if (pace.MayPauseAfterChunk(Log.Written) && !_isSegmentRefused) Thread.Sleep(time);
+            if (pace.MayPauseAfterChunk(Log.Written) && !Budget.IsSnapshotAwaited) Thread.Sleep(time);
         });
     }
 
@@ -420,42 +363,10 @@ internal sealed class ReplicaStorage : IDisposable
     private bool TryKeepAsSpare(LogSegment segment) =>
         _files.SyncsDirectory && _reserve.TryAddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
 
-    /// <summary>
-    /// Resizes the disk reserve for the snapshots and one segment. An extra eighth of the next snapshot is reserved so that a snapshot is
-    /// triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few bytes.
-    /// </summary>
-    private DiskRoom UpdateReserve()
-    {
-        var (written, data) = (Log.Written, StateSnapshotBytes);
-        var (next, forSnapshots) = MeasureSnapshots();
-        var headroom = Math.Max(_segmentBytes / 2, next / 8);
-
-        // A snapshot that frees all segments but one does not end a shortage if the next one is about to take that space again.
-        var lacksNext = _diskSpace == DiskRoom.Short && Log.Summary.Segments == 1
-            && !_files.List().Any(static name => name is FileNames.NextSegment or FileNames.ReusedSegment);
-        var needed = forSnapshots + ((lacksNext ? 2L : 1L) * _segmentBytes);
-        var isEnough = _reserve.TryResize(needed + headroom);
-
-        // Without the headroom, a shortage must be noticed before the data has grown by LateGrowthBytes.
-        var step = isEnough ? headroom / 2 : _segmentBytes / 16;
-        Volatile.Write(ref _cleanupDueAt, written + step);
-        Volatile.Write(ref _cleanupDueAtStateBytes, data + (step / 2)); // Data counts twice: for the next snapshot and its successor.
-        if (isEnough) return DiskRoom.Enough;
-
-        // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.
-        if (_diskSpace == DiskRoom.Short) needed += headroom / 2;
-        if (_reserve.TryHold(needed)) return DiskRoom.Low;
-
-        // Take back what the last snapshot has freed, before another program uses it.
-        _reserve.TryHold(forSnapshots);
-        return DiskRoom.Short;
-    }
-
     private void VerifySnapshot(LogPosition position)
     {
         if (position == LogPosition.Start) return;
         using var reader = Snapshots.Open(position);
         reader.Verify();
-        SnapshotLength = reader.Length;
     }
 }

@@ -27,7 +27,7 @@ internal sealed record StorageIdentity(ReplicaId Server, StoreId StoreId, Cluste
     {
         var buffer = new byte[FileBytesMax];
         int length;
-        using (var file = files.Open(FileNames.Identity)) length = ReadAll(file, files, buffer);
+        using (var file = files.Open(FileNames.Identity)) length = file.ReadDurable(0, buffer, files.PathOf(FileNames.Identity));
 
         var text = Encoding.ASCII.GetString(buffer, 0, length);
         var end = text.IndexOf("checksum ", StringComparison.Ordinal);
@@ -37,18 +37,6 @@ internal sealed record StorageIdentity(ReplicaId Server, StoreId StoreId, Cluste
         if (lines[0] != FormatLine)
             throw new StorageRefusedException($"the data in {files.Root} has unsupported format '{lines[0]}' (expected '{FormatLine}')");
         return Parse(lines) ?? throw Damage(files);
-    }
-
-    private static int ReadAll(IFile file, IFileSystem files, byte[] buffer)
-    {
-        try
-        {
-            return file.Read(0, buffer);
-        }
-        catch (StorageFailureException exception) when (exception.IsUnreadable)
-        {
-            throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, "the read failed with an I/O error");
-        }
     }
 
     private string Format() => WithChecksum(string.Create(

@@ -6,6 +6,8 @@ namespace AkkaKv.Storage;
 /// <summary>The storage's owner and on-disk layout.</summary>
 internal sealed record StorageOptions
 {
+    public const int DataFileBytesMax = 32 * 1024 * 1024;
+
     /// <summary>The server that the directory must belong to.</summary>
     public required ReplicaId Server { get; init; }
 
@@ -25,6 +27,15 @@ internal sealed record StorageOptions
     /// The space at the end of each segment that only control records may use. The default fits two thousand promises on a full disk.
     /// </summary>
     public int ReserveBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>The size of a full data file. Cleaning copies whole files, so larger ones need a larger reserve.</summary>
+    public int DataFileBytes { get; init; } = DataFileBytesMax;
+
+    /// <summary>
+    /// The part of the reserve for the keys that one batch of entries makes dirty, and for cleaning. Each gets about half, which must be
+    /// two data files or more.
+    /// </summary>
+    public long CheckpointMarginBytes { get; init; } = 4 * DataFileBytesMax;
 
     /// <summary>Whether disk space is held back for snapshots. Without it, a full disk may stay full.</summary>
     public bool HasDiskReserve { get; init; } = true;

@@ -28,7 +28,7 @@ internal static class StorageReplacement
     {
         if (!TryPrepare(files, open, folder))
         {
-            // The reserve holds no data, and is about as large as a snapshot. A server allocates it again when it starts.
+            // The reserve holds no data. A server allocates it again when it starts.
             if (!DiskReserve.TryDelete(files) || !TryPrepare(files, open, folder))
                 throw new StorageRefusedException($"the disk of {files.Root} has no space for a copy of the data, which is unchanged");
         }

@@ -61,7 +61,7 @@ public sealed class DiskReserveTests
             {
                 if (storage.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 0) return false;
                 last++;
-                if (isStateKnown) (storage.StateSnapshotBytes, storage.StateIndex) = (Math.Min(last, keysMax) * EntryBytes, new(last));
+                if (isStateKnown) storage.SetState(Math.Min(last, keysMax) * EntryBytes, last);
                 return true;
             }
 
@@ -120,7 +120,7 @@ public sealed class DiskReserveTests
         storage.WriteAll(Records.Appends(1, 1, 400, 1_000));
         long Reserved(int applied)
         {
-            (storage.StateSnapshotBytes, storage.StateIndex) = (50_000, new LogIndex(applied));
+            storage.SetState(50_000, applied);
             Assert.Equal(DiskRoom.Enough, storage.CleanUp());
             return _disk.UsedBytes - storage.Log.Summary.Bytes;
         }
@@ -139,14 +139,14 @@ public sealed class DiskReserveTests
         var room = storage.CleanUp();
         while (room != DiskRoom.Short)
         {
-            storage.StateSnapshotBytes += 1_000;
-            if (storage.IsCleanupDue) room = storage.CleanUp();
+            storage.SetState(storage.Budget.State.Size.Bytes + 1_000);
+            if (storage.Budget.IsUpdateDue) room = storage.CleanUp();
         }
 
-        Assert.InRange(storage.StateSnapshotBytes, 150_000, 190_000);
+        Assert.InRange(storage.Budget.State.Size.Bytes, 150_000, 190_000);
         foreach (var index in (int[])[5, 10])
         {
-            storage.WriteSnapshot(Records.At(1, index), (int)storage.StateSnapshotBytes);
+            storage.WriteSnapshot(Records.At(1, index), (int)storage.Budget.State.Size.Bytes);
             Assert.True(storage.Log.TryCheckpoint(Records.At(1, index)));
             storage.CleanUp();
         }
@@ -160,14 +160,14 @@ public sealed class DiskReserveTests
         _disk.CapacityBytes = 400_000;
         using var storage = ReplicaStorage.Open(_disk, Records.Options with { LateGrowthBytesMin = lateGrowthBytes });
         storage.WriteAll(Records.Appends(1, 1, 10));
-        storage.StateSnapshotBytes = 1_000_000;
+        storage.SetState(1_000_000);
         Assert.Equal(DiskRoom.Short, storage.CleanUp());
 
         var last = 10;
         while (storage.Log.Write([Records.Append(1, last + 1, 900)]) == 1) last++;
         Assert.InRange(storage.Log.Summary.Bytes, 360_000, 400_000);
 
-        storage.StateSnapshotBytes = 0;
+        storage.SetState(0);
         storage.TakeSnapshot(last);
         Assert.Equal(DiskRoom.Enough, storage.CleanUp());
     }

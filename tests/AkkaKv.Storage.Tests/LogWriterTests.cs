@@ -140,9 +140,9 @@ public sealed class LogWriterTests
         using var storage = Records.Open(_disk);
         _disk.CapacityBytes = _disk.UsedBytes + 500_000;
         using var writer = new LogWriter(storage, _listener);
-        Assert.True(SpinWait.SpinUntil(() => !storage.IsCleanupDue, TimeSpan.FromSeconds(30)));
+        Assert.True(SpinWait.SpinUntil(() => !storage.Budget.IsUpdateDue, TimeSpan.FromSeconds(30)));
 
-        writer.SetStateSnapshotBytes(300_000, LogIndex.Zero);
+        writer.SetStateSize(Core.State.StateSize.Dirty(300_000), LogIndex.Zero);
 
         _listener.WaitForDiskSpace(DiskRoom.Short);
     }

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.Tests;
 
@@ -62,6 +63,10 @@ internal static class Records
             done += count;
         }
     }
+
+    /// <summary>Reports a state of which nothing is in data files.</summary>
+    public static void SetState(this ReplicaStorage storage, long bytes, long applied = 0) =>
+        storage.Budget.State = (StateSize.Dirty(bytes), new LogIndex(applied));
 
     /// <summary>Writes a snapshot in the first epoch, checkpoints it, and cleans up.</summary>
     public static void TakeSnapshot(this ReplicaStorage storage, long index)

@@ -251,12 +251,12 @@ public sealed class SegmentReuseTests
     public void Spares_are_limited_by_the_size_of_the_data()
     {
         using var storage = Records.Open(_disk);
-        storage.StateSnapshotBytes = 3 * Records.Options.SegmentBytes;
+        storage.SetState(3 * Records.Options.SegmentBytes);
         Append(storage, 1, 30);
         storage.TakeSnapshot(30);
         Assert.Equal(5, _disk.Names.Count(FileNames.IsSpare));
 
-        storage.StateSnapshotBytes = 0;
+        storage.SetState(0);
         storage.CleanUp();
         Assert.Equal(2, _disk.Names.Count(FileNames.IsSpare));
     }

@@ -28,7 +28,7 @@ public sealed class SnapshotPreloadTests : IDisposable
         Assert.Same(_preloaded, replica.State);
         Assert.Equal(Records.At(1, 50), replica.Snapshot);
         Assert.Equal(Enumerable.Range(51, 50), replica.Entries.Select(entry => (int)entry.Index.Value));
-        Assert.Equal(SnapshotBytes, storage.SnapshotLength);
+        Assert.Equal(SnapshotBytes, storage.SnapshotSize.Bytes);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class SnapshotPreloadTests : IDisposable
         Assert.NotSame(_preloaded, replica.State);
         Assert.Equal(LogPosition.Start, replica.Snapshot);
         Assert.Equal(Enumerable.Range(1, 100), replica.Entries.Select(entry => (int)entry.Index.Value));
-        Assert.Null(storage.SnapshotLength);
+        Assert.Equal(default, storage.SnapshotSize);
     }
 
     [Fact]

@@ -2,6 +2,8 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Actors;
@@ -14,9 +16,10 @@ namespace AkkaKv.Actors;
 /// <param name="closing">Cancels the long tasks, so that a server stops quickly whatever the size of its data.</param>
 internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progress, CancellationToken closing)
 {
-    private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = [];
+    private readonly Dictionary<SnapshotTransfer, SnapshotExport> _outgoing = [];
     private IncomingFile? _incoming;
     private Task _taking = Task.CompletedTask;
+    private Task _scrubbing = Task.CompletedTask;
 
     /// <summary>The queue for work on incoming snapshots, which writes their chunks in order.</summary>
     public SerialTaskQueue Incoming { get; } = new();
@@ -30,28 +33,17 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
     /// Writes a snapshot of the replica's own state, one at a time. It gets a dedicated thread, because it takes long, and remoting and
     /// clients need the thread pool's few threads.
     /// </summary>
-    /// <returns>The snapshot's position and size.</returns>
-    public Task<(LogPosition Position, long Length)> TakeAsync(PointInTimeView view, ClusterId cluster)
-    {
-        var taking = Task.Factory.StartNew(Take, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        _taking = taking;
-        return taking;
+    /// <returns>The snapshot's size.</returns>
+    public Task<long> TakeAsync(Checkpoint checkpoint) => StartThread(() => checkpoint.Write(cancellation: closing), out _taking);
 
-        (LogPosition, long) Take()
-        {
-            using (view)
-            {
-                using var file = storage.Snapshots.Create(cluster, view.Position, closing);
-                file.Complete(view);
-                return (view.Position, file.Length);
-            }
-        }
-    }
+    /// <summary>Makes one throttled pass of the <see cref="Scrubber"/> at a time, and returns the damage that it has found.</summary>
+    public Task<List<DamagedDataException>> ScrubAsync(Func<KeyValueState> state) =>
+        StartThread(() => new Scrubber(storage).Run(state, new IoThrottle(Thread.Sleep), closing), out _scrubbing);
 
     /// <summary>Opens the latest snapshot, which must exist, for a transfer to another server.</summary>
     public (LogPosition Position, long Length) Open(SnapshotTransfer transfer)
     {
-        var reader = storage.OpenSnapshot()!;
+        var reader = new SnapshotExport(storage.OpenSnapshot()!);
         if (!_outgoing.TryAdd(transfer, reader))
             reader.Dispose();
         return (reader.Position, reader.Length);
@@ -79,15 +71,24 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
         if (chunk.Offset == 0)
         {
             Discard();
-            _incoming = new IncomingFile(chunk.Transfer, storage.Snapshots.Receive(chunk.Cluster, chunk.Position, closing));
+            _incoming = new IncomingFile(chunk.Transfer, new SnapshotImport(storage.Snapshots, chunk.Cluster, chunk.Position, closing));
         }
 
         // Ignore a chunk of an abandoned transfer.
         if (_incoming is not var (transfer, file) || transfer != chunk.Transfer)
             return 0;
-        if (file.Length == chunk.Offset)
-            file.Append(chunk.Bytes.Span);
-        return file.Length;
+        try
+        {
+            if (file.Length == chunk.Offset)
+                file.Append(chunk.Bytes.Span);
+            return file.Length;
+        }
+        catch
+        {
+            // The chunk may be repeated before the replica learns of the failure.
+            Discard();
+            throw;
+        }
     }
 
     /// <summary>Deletes the file of the incoming snapshot, if there is one.</summary>
@@ -108,7 +109,7 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
         using (file)
             file.Complete();
         using var reader = storage.Snapshots.Open(position);
-        return (reader.ReadState(includeItems: false, cancellation: closing), reader.Length);
+        return (reader.ReadState(includeItems: false, cancellation: closing), file.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
@@ -126,8 +127,16 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
     {
         Incoming.Add(Discard);
         Outgoing.Add(() => Array.ForEach([.. _outgoing.Keys], Close));
-        await Task.WhenAll(_taking, Incoming.WhenIdle, Outgoing.WhenIdle).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_taking, _scrubbing, Incoming.WhenIdle, Outgoing.WhenIdle)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private sealed record IncomingFile(SnapshotTransfer Transfer, SnapshotFileWriter File);
+    private static Task<T> StartThread<T>(Func<T> work, out Task started)
+    {
+        var task = Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        started = task;
+        return task;
+    }
+
+    private sealed record IncomingFile(SnapshotTransfer Transfer, SnapshotImport File);
 }

@@ -1,12 +1,13 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Decides when to take a snapshot: after <c>snapshot-after</c> bytes of entries, but not before the log is as large as the last snapshot.
-/// Snapshots therefore never cost more I/O than the log, whatever the size of the state. Redis uses the same rule
-/// (auto-aof-rewrite-percentage 100). The work of applying entries counts too, because recovery repeats it.
+/// Decides when to take a snapshot: after <c>snapshot-after</c> bytes of entries, but not before the log is large enough to justify what
+/// the snapshot writes. A complete snapshot waits until the log is as large as the last one, as in Redis. A checkpoint waits for the size
+/// of its large values and half that of the others, but never longer. The work of applying entries counts too, because recovery repeats it.
 /// </summary>
 /// <remarks>
 /// All servers write the same log, so their snapshots are staggered to avoid slowing all of them at once. Server s of n takes its first
@@ -45,6 +46,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private long _bytesAtStart;
     private long _workDone;
     private long _lastLength;
+    private long? _checkpointBytes;
     private bool _running;
     private bool _isRequested;
     private bool _wasRequested;
@@ -60,19 +62,23 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     /// <summary>The ordinals of the current servers.</summary>
     public ReplicaSet Members { get; set; } = members;
 
+    /// <summary>True while applying waits for the disk space that a checkpoint frees.</summary>
+    public bool IsAwaited { get; set; }
+
     public bool IsDue => !_running && (IsUrgent || (IsWanted && _backoffUntil <= clock.Now));
 
     private bool IsWanted => _isRequested || IsIntervalReached || (IsShort && IsChanged) || _diskSpace == DiskRoom.None;
 
     /// <summary>Writes wait for a snapshot that covers the newest entries, so it does not rest after the last one.</summary>
-    private bool IsUrgent => _diskSpace == DiskRoom.None && IsChanged && _failures == 0;
+    private bool IsUrgent => ((_diskSpace == DiskRoom.None && IsChanged) || IsAwaited) && _failures == 0;
 
     private bool IsChanged => _applied > _covered;
 
     /// <summary>A snapshot during the replay would slow down the start, and leave the rest of the recovered log on disk.</summary>
     private bool IsIntervalReached => _bytes >= IntervalBytes && _applied >= _recovered;
 
-    private long IntervalBytes => Math.Max(bytesMin, _lastLength) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
+    private long IntervalBytes =>
+        Math.Max(bytesMin, Math.Min(_lastLength, _checkpointBytes ?? long.MaxValue)) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
 
     private bool IsShort => _diskSpace <= DiskRoom.Short;
 
@@ -89,7 +95,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _bytes += entryBytes;
     }
 
-    /// <summary>Makes a snapshot due regardless of the log's size, because another server or an operator needs one.</summary>
+    /// <summary>Makes a snapshot due regardless of the log's size, for another server, an operator, a repair or cleaning.</summary>
     public void OnRequested() => _isRequested = true;
 
     /// <summary>Records a change in free disk space.</summary>
@@ -110,6 +116,13 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     /// <summary>Records the last entry that a snapshot would cover now. An entry changes the state only when it is applied.</summary>
     public void OnApplied(LogIndex applied) => _applied = applied;
 
+    /// <summary>
+    /// Records that the next snapshot is a checkpoint, and what it would write now. A deletion does not bring it forward, because that
+    /// would end point-in-time recovery just when it is needed.
+    /// </summary>
+    public void OnCheckpointSize(StateSize size, long manifestBytes) =>
+        _checkpointBytes = Math.Max(_checkpointBytes ?? 0, manifestBytes + ((size.DirtyBytes + size.DirtyLargeBytes) / 2));
+
     public void OnStarted()
     {
         _running = true;
@@ -118,6 +131,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _isRequested = false;
         _appliedAtStart = _applied;
         _bytesAtStart = IsIntervalReached ? _bytes : 0;
+        _checkpointBytes = null;
     }
 
     public void OnTaken(long length)

@@ -36,6 +36,9 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
 
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
+    /// <summary>The lowest <see cref="PeerStatus.Match"/> in the last heartbeat of any epoch.</summary>
+    public LogIndex SlowestMatch { get; private set; }
+
     /// <inheritdoc cref="Message.Heartbeat.Primary"/>
     public PrimaryChoice? Primary { get; private set; }
 
@@ -80,6 +83,8 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
         LastAck = now;
         AreDisksFull = heartbeat.DiskFull;
         Peers = heartbeat.Peers;
+        SlowestMatch = LogIndex.End;
+        foreach (var peer in Peers) SlowestMatch = LogIndex.Min(SlowestMatch, peer.Match);
         IsStandby = heartbeat.IsStandby;
         HasQuorum = heartbeat.HasQuorum ?? Peers.Count(static peer => peer.Reachable) >= Quorum.Size(Peers.Length);
         Primary = heartbeat.Primary;

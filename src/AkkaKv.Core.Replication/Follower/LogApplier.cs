@@ -7,9 +7,12 @@ internal sealed class LogApplier(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, EntryTracer tracer,
     RequestForwarder forwarder, Ready ready, KeyValueState state)
 {
+    private static readonly TimeSpan DiskPollInterval = TimeSpan.FromMilliseconds(10);
+
     private readonly ViewGuard _views = new(settings.Heap, clock);
     private readonly ClientGuard _clients = new(settings.Heap, clock);
     private ILargeWork? _large;
+    private Instant? _waitsForDiskUntil;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
     private bool _isResting;
@@ -32,8 +35,13 @@ internal sealed class LogApplier(
     /// <summary>The time at which the last large work was completed.</summary>
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
-    /// <summary>The end of a wait for memory, during which nothing is applied; null if there is none.</summary>
-    public Instant? PausedUntil => rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null;
+    /// <summary>The end of a wait for memory or disk space, during which nothing is applied; null if there is none.</summary>
+    public Instant? PausedUntil => (rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null) ?? _waitsForDiskUntil;
+
+    /// <inheritdoc cref="Replica.MustWaitForDisk"/>
+    public Func<KeyValueState, bool>? MustWaitForDisk { get; set; }
+
+    public bool WaitsForDisk => _waitsForDiskUntil is not null;
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
 
@@ -58,9 +66,11 @@ internal sealed class LogApplier(
     /// <returns>Whether a batch was applied.</returns>
     public bool TryApply(LogIndex commit, Action onApplied)
     {
+        _waitsForDiskUntil = null;
         if (commit <= Applied || IsBusy) return false;
         _views.Check(State);
         _clients.Check();
+        if (MustWaitForDisk?.Invoke(State) == true) _waitsForDiskUntil = clock.Now + DiskPollInterval;
         if (PausedUntil is not null) return false;
 
         settings.Heap.CollectGarbage();

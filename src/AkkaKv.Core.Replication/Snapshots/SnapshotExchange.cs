@@ -20,7 +20,10 @@ internal sealed class SnapshotExchange(
     public void Tick(DiskRoom room)
     {
         var isLogBlocked = room == DiskRoom.None;
-        Sender.Tick(clock.Now, Latest, isLogBlocked);
+
+        // Cleaning a disk that is short of space replaces a snapshot without changing its index, so any may be outdated then.
+        if (room == DiskRoom.Short) Sender.Tick(clock.Now, LogIndex.End, applier.WaitsForDisk);
+        else Sender.Tick(clock.Now, Latest, isLogBlocked);
         Receiver.Tick(clock.Now, isLogBlocked);
     }
 

@@ -90,7 +90,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
     /// <summary>Resends after a timeout, and ends the transfers that should hold no more disk space.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="latest">The last entry in this replica's newest snapshot.</param>
-    /// <param name="isLogBlocked">True while the log waits for disk space.</param>
+    /// <param name="isLogBlocked">True while the log, or applying it, waits for disk space.</param>
     public void Tick(Instant now, LogIndex latest, bool isLogBlocked)
     {
         for (var i = _transfers.Count - 1; i >= 0; i--)
@@ -105,6 +105,11 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
             if (rules.EndsTransfer(outgoing.StallsAt <= now || (isSuperseded && (isLogBlocked || beginsAgain)))) Close(outgoing);
             else if (isTimedOut) Resend(outgoing, now);
         }
+    }
+
+    public void Cancel(SnapshotTransfer transfer)
+    {
+        if (Find(transfer) is { } outgoing) Close(outgoing);
     }
 
     public void CloseAll()

@@ -47,7 +47,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
 
     public MemoryEstimate Memory => databases.Memory + Pending.MemoryBytes;
 
-    public long SnapshotBytes => databases.SnapshotBytes + Pending.MemoryBytes;
+    public StateSize Size => databases.Size + StateSize.Dirty(Pending.MemoryBytes);
 
     /// <summary>
     /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command, or reaches the hard memory

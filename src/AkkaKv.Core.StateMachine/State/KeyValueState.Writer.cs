@@ -302,6 +302,17 @@ public sealed partial class KeyValueState
         return view;
     }
 
+    /// <summary>Opens the view of a checkpoint. Each capture must be ended before the next checkpoint begins.</summary>
+    internal (PointInTimeView View, List<TableCapture> Tables) OpenCheckpoint(CleaningPlan plan)
+    {
+        Invariant.Holds(!IsMetadataOnly && Features.HasCheckpoints);
+        var view = OpenViewWithoutItems();
+        var tables = Tables.Select(found => view.Capture(found.Database, found.Table, plan)).ToList();
+        _databases.Views.Add(view);
+        NewReaders.Enqueue(view);
+        return (view, tables);
+    }
+
     /// <summary>The readers that the replica has not begun to watch. Any thread may add one.</summary>
     internal ConcurrentQueue<OldVersionReader> NewReaders { get; } = new();
 

@@ -181,9 +181,9 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     public long MemoryBytes => StoredBytes + Derived.MemoryBytes + SurplusSlabBytes;
 
-    /// <summary>The unused ends of slabs, beyond what one database has with values of all sizes. They differ between servers.</summary>
+    /// <summary>What slabs take beside their records, beyond what the share for the runtime covers. It differs between servers.</summary>
     internal long SurplusSlabBytes =>
-        Math.Max(0, _databases.UnusedSlabBytes + (Staging.Area?.Databases.UnusedSlabBytes ?? 0) - HeapSize.UncountedSlabBytes);
+        Math.Max(0, _databases.SlabOverheadBytes + (Staging.Area?.Databases.SlabOverheadBytes ?? 0) - HeapSize.UncountedSlabBytes);
 
     /// <summary><see cref="MemoryBytes"/> without derived state and unused slabs. It is the same on all replicas.</summary>
     internal long StoredBytes => _databases.Memory.At(Features) + SessionBytes + StagedBytes + UserBytes;
@@ -203,10 +203,14 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>Tests <see cref="MemoryLimits"/> without copying them.</summary>
     internal bool HasMemoryLimits => Parts.MemoryLimits.Published is not null;
 
-    /// <summary>
-    /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
-    /// </summary>
-    internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
+    /// <summary>What the data takes on disk.</summary>
+    internal StateSize Size => _databases.Size + StateSize.Dirty(_sessions.MemoryBytes) + StagedSize;
+
+    /// <summary>A restore ends by taking over whole tables with their files, but a slot move by copying each key.</summary>
+    private StateSize StagedSize => Staging.Area is not { } area ? default : Shard?.Incoming is null ? area.Size : area.Size.AsLarge();
+
+    /// <inheritdoc cref="Databases.ListTables"/>
+    internal IEnumerable<(int Database, KeyTable Table)> Tables => _databases.ListTables(Staging.Area?.Databases);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, derived state, scripts and functions occupy.</summary>
     internal long DataBytes => _databases.Memory.At(Features) + Derived.MemoryBytes;

@@ -26,6 +26,21 @@ internal sealed class StateDigest
         return digest;
     }
 
+    /// <summary>Returns the hash of all parts of an item.</summary>
+    public static ulong HashOf(Item item)
+    {
+        var hash = HashOf(item.Type, item.Key, item.Version, item.ExpireAt);
+        if (item is CollectionItem collection)
+            return Append(Append(hash, collection.Elements), collection.Index?.AuxiliaryElements ?? default);
+        if (item is not RecordItem { Type: not ItemType.String } record) return Append(hash, item.Value);
+        ReadOnlySpan<byte> page = record.Record.Value;
+        while (Page.TryTake(ref page, out var key, out var value)) hash = Append(hash, key, value);
+        return hash;
+    }
+
+    /// <summary>Continues a hash with another.</summary>
+    public static ulong Append(ulong hash, ulong next) => Append(hash, [(long)next]);
+
     /// <summary>Begins the hash of an item.</summary>
     public static ulong HashOf(ItemType type, ReadOnlySpan<byte> key, LogIndex version, long expireAt) =>
         Append(Append(0, [(long)type, version.Value, expireAt]), key);
@@ -69,17 +84,14 @@ internal sealed class StateDigest
 
     public void AddItems(int database, ReadOnlySpan<Item> items)
     {
-        foreach (var item in items)
-        {
-            var hash = HashOf(item.Type, item.Key, item.Version, item.ExpireAt);
-            AddItem(database, item is CollectionItem collection
-                ? Append(Append(hash, collection.Elements), collection.Index?.AuxiliaryElements ?? default)
-                : Append(hash, item.Value));
-        }
+        foreach (var item in items) AddItem(database, HashOf(item));
     }
 
-    /// <summary>Adds an item by the hash of all its parts, see <see cref="HashOf"/>.</summary>
+    /// <summary>Adds an item by its hash.</summary>
     public void AddItem(int database, ulong hash) => _databases[database] = unchecked(_databases[database] + hash);
+
+    public void AddFile(DataFile file) =>
+        Add("data files", file.Live, file.Database, file.Id.Checkpoint.Value, (long)file.Id.Hash, file.Length, file.Count, file.ItemBytes);
 
     /// <summary>Names the first part of the state in which two digests differ; null if they are equal.</summary>
     public string? FindDifference(StateDigest other)

@@ -27,6 +27,9 @@ internal sealed class DiskReserve
         if (files.List().Contains(FileNames.Reserve)) _bytes = _fileBytes = LengthOf(FileNames.Reserve);
     }
 
+    /// <summary>The size of the reserve. Reading it never waits for the disk.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
     /// <summary>Deletes the reserve of a stopped server. Returns false if there is none.</summary>
     public static bool TryDelete(IFileSystem files)
     {
@@ -97,6 +100,13 @@ internal sealed class DiskReserve
     public bool TryHold(long bytes)
     {
         lock (_lock) return bytes <= _bytes || TryResize(bytes);
+    }
+
+    /// <summary>Enlarges the reserve as far towards <paramref name="bytes"/> as the disk allows, to within a 64th of that.</summary>
+    public void HoldUpTo(long bytes)
+    {
+        if (TryHold(bytes)) return;
+        for (var step = (bytes - Bytes) / 2; step > bytes / 128; step /= 2) TryHold(Bytes + step);
     }
 
     /// <summary>Writes to a snapshot or a new log segment, using the reserve if the disk is full.</summary>

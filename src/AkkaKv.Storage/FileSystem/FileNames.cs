@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.FileSystem;
 
@@ -49,6 +50,7 @@ internal static class FileNames
     private const string LogPrefix = "log-";
     private const string LogSuffix = ".wal";
     private const string SnapshotPrefix = "snapshot-";
+    private const string DataPrefix = "data-";
     private const string SnapshotSuffix = ".kv";
 
     /// <summary>
@@ -62,6 +64,11 @@ internal static class FileNames
     public static bool IsSpare(string name) => TryParse(name, SparePrefix, Temporary, out _);
 
     public static string Snapshot(long index) => $"{SnapshotPrefix}{Padded(index)}{SnapshotSuffix}";
+
+    public static string DataFile(DataFileId id) => $"{DataPrefix}{Padded(id.Checkpoint.Value)}-{id.Hash:x16}{SnapshotSuffix}";
+
+    /// <summary>Returns the name of a data file whose hash is not known yet.</summary>
+    public static string NewDataFile(long number) => $"{SnapshotPrefix}part-{number}{Temporary}";
 
     /// <summary>Returns the name that a file has until it is complete. Files with such names are deleted at startup.</summary>
     public static string TemporaryFor(string name) => name + Temporary;
@@ -77,10 +84,26 @@ internal static class FileNames
 
     public static bool IsSnapshot(string name, out long index) => TryParse(name, SnapshotPrefix, SnapshotSuffix, out index);
 
+    public static bool IsDataFile(string name, out DataFileId id)
+    {
+        id = default;
+        if (name.Split('-', '.') is not [_, var index, var hash, _]
+            || !long.TryParse(index, NumberStyles.None, CultureInfo.InvariantCulture, out var checkpoint)
+            || !ulong.TryParse(hash, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number))
+        {
+            return false;
+        }
+
+        id = new DataFileId(new LogIndex(checkpoint), number);
+        return name == DataFile(id);
+    }
+
+    public static bool IsPartOfSnapshot(string name) => IsSnapshot(name, out _) || IsDataFile(name, out _);
+
     /// <summary>Returns whether a file belongs to the storage, and not merely to its directory.</summary>
     public static bool IsPartOfStorage(string name) =>
         name is Identity or Roster or Origin or Proof or Distrusted or Emptied or NextSegment
-        || IsSegment(name, out _) || IsSnapshot(name, out _);
+        || IsSegment(name, out _) || IsPartOfSnapshot(name);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
 

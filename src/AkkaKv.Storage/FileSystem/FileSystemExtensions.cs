@@ -19,6 +19,47 @@ internal static class FileSystemExtensions
         files.SyncDirectory();
     }
 
+    /// <summary>Opens a file that durable data refers to.</summary>
+    /// <param name="whenMissing">The reason for the exception.</param>
+    /// <exception cref="DamagedDataException">The file does not exist.</exception>
+    public static IFile OpenRequired(this IFileSystem files, string name, string whenMissing)
+    {
+        try
+        {
+            return files.Open(name);
+        }
+        catch (StorageFailureException exception) when (exception.ErrorNumber == NativeFile.NoEntry)
+        {
+            throw new DamagedDataException(files.PathOf(name), 0, whenMissing);
+        }
+    }
+
+    /// <summary>Reads like <see cref="IFile.Read"/>, from a file whose content was durable.</summary>
+    /// <exception cref="DamagedDataException">The disk cannot read the bytes.</exception>
+    public static int ReadDurable(this IFile file, long offset, Span<byte> destination, string path)
+    {
+        try
+        {
+            return file.Read(offset, destination);
+        }
+        catch (StorageFailureException exception) when (exception.IsUnreadable)
+        {
+            throw new DamagedDataException(path, offset, "the read failed with an I/O error");
+        }
+    }
+
+    public static void DeleteIfPresent(this IFileSystem files, string name)
+    {
+        try
+        {
+            files.Delete(name);
+        }
+        catch (StorageFailureException exception) when (exception.ErrorNumber == NativeFile.NoEntry)
+        {
+            // There is nothing to delete.
+        }
+    }
+
     /// <summary>Renames a file. Returns false if the disk is too full for the new directory entry.</summary>
     public static bool TryRename(this IFileSystem files, string name, string newName)
     {

@@ -33,7 +33,7 @@ internal sealed class SnapshotPreloader
         try
         {
             using var reader = snapshots.Open(index);
-            return new LoadedSnapshot(reader.Position, reader.Length, load(reader));
+            return new LoadedSnapshot(reader.Position, load(reader));
         }
         catch (Exception exception) when (exception is DamagedDataException or SnapshotDamagedException or StorageFailureException)
         {
@@ -42,5 +42,5 @@ internal sealed class SnapshotPreloader
     }
 
     /// <summary>A snapshot that has been fully read and verified.</summary>
-    internal sealed record LoadedSnapshot(LogPosition Position, long Length, KeyValueState State);
+    internal sealed record LoadedSnapshot(LogPosition Position, KeyValueState State);
 }

@@ -49,7 +49,7 @@ internal static class StorageCreation
         {
             var isLog = name == FileNames.NextSegment || FileNames.IsSegment(name, out _);
             var isUnused = (name == FileNames.NextSegment || name == First) && IsUnused(files, name);
-            if (FileNames.IsSnapshot(name, out _) || (isLog && !isUnused))
+            if (FileNames.IsPartOfSnapshot(name) || (isLog && !isUnused))
                 throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, $"the file is missing, but {name} exists");
             if (isUnused) unused.Add(name);
         }

@@ -30,7 +30,7 @@ internal sealed class SalvagedStorage
     /// <summary>True if the files show that the storage has never been filled, or if there are none.</summary>
     public bool IsBlank => _identity is { } identity
         ? identity.ClusterId == ClusterId.None
-        : !_files.List().Any(static name => FileNames.IsSegment(name, out _) || FileNames.IsSnapshot(name, out _));
+        : !_files.List().Any(static name => FileNames.IsSegment(name, out _) || FileNames.IsPartOfSnapshot(name));
 
     /// <summary>Returns the server that has written the files; null if neither its identity nor the salvaged state shows it.</summary>
     public ReplicaId? OwnerIn(KeyValueState state)
@@ -95,8 +95,7 @@ internal sealed class SalvagedStorage
 
     private KeyValueState? Load(string name, ClusterId cluster)
     {
-        using var file = _files.Open(name);
-        using var snapshot = new SnapshotFileReader(file, _files.PathOf(name));
+        using var snapshot = SnapshotFileReader.Open(_files, name);
         return cluster == ClusterId.None || snapshot.ClusterId == cluster ? snapshot.ReadState() : null;
     }
 

@@ -1,29 +1,36 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
 
 /// <summary>
 /// Manages the storage's snapshot files. A complete file becomes current only when a checkpoint or restart record refers to it. The
-/// previous file is retained until then, so a crash always leaves a complete current snapshot.
+/// previous file and its data files are retained until then, so a crash always leaves a complete current snapshot.
 /// </summary>
 internal sealed class SnapshotDirectory
 {
     private readonly IFileSystem _files;
+
+    /// <summary>Keeps each file together with its entry in <see cref="_complete"/>. Unlike the other lock, it is held during I/O.</summary>
+    private readonly Lock _namesLock = new();
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, SnapshotFileWriter?> _temporaries = [];
-    private readonly Dictionary<long, long> _complete = []; // Length in bytes by snapshot index.
-    private readonly List<LogIndex> _openReaders = []; // The snapshot index of each open reader.
+    private readonly Dictionary<long, Stored> _complete = []; // By snapshot index.
+    private readonly List<Stored> _openReaders = []; // The snapshot of each open reader.
     private readonly Func<IoThrottle>? _createThrottle;
 
     /// <param name="files">The data directory.</param>
     /// <param name="createThrottle">Creates the throttle of a local snapshot; null for no throttling.</param>
     /// <param name="reserve">The space to use when the disk is full.</param>
     internal SnapshotDirectory(IFileSystem files, Func<IoThrottle>? createThrottle, DiskReserve reserve) =>
-        (_files, _createThrottle, Reserve) = (files, createThrottle, reserve);
+        (_files, _createThrottle, Reserve, DataFiles) = (files, createThrottle, reserve, new DataFileDirectory(files, reserve));
 
     internal DiskReserve Reserve { get; }
+
+    internal DataFileDirectory DataFiles { get; }
 
     /// <summary>
     /// Starts a snapshot of this replica's state. Writing is throttled by <see cref="IoThrottle"/>, so it needs a dedicated thread.
@@ -52,27 +59,18 @@ internal sealed class SnapshotDirectory
     /// <summary>Opens the snapshot file for <paramref name="index"/>, whether or not the log refers to it.</summary>
     internal SnapshotFileReader Open(LogIndex index)
     {
-        var name = FileNames.Snapshot(index.Value);
-        IFile file;
-        try
+        lock (_namesLock)
         {
-            file = _files.Open(name);
-        }
-        catch (StorageFailureException exception) when (exception.ErrorNumber == NativeFile.NoEntry)
-        {
-            throw new DamagedDataException(_files.PathOf(name), 0, "the snapshot that the log refers to is missing");
-        }
-
-        try
-        {
-            var reader = new SnapshotFileReader(file, _files.PathOf(name), () => Close(index));
-            lock (_lock) _openReaders.Add(index);
-            return reader;
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
+            var reader = SnapshotFileReader.Open(_files, FileNames.Snapshot(index.Value));
+            lock (_lock)
+            {
+                // Nothing is registered, and nothing is deleted, before the log has been recovered.
+                if (!_complete.TryGetValue(index.Value, out var stored)) return reader;
+                var hold = Hold(stored.Files.Ids);
+                _openReaders.Add(stored);
+                reader.OnClosed = () => Close(stored, hold);
+                return reader;
+            }
         }
     }
 
@@ -91,7 +89,7 @@ internal sealed class SnapshotDirectory
     /// <summary>Returns the index of the oldest snapshot with an open reader, or <see cref="LogIndex.End"/> if there is none.</summary>
     internal LogIndex OldestOpen()
     {
-        lock (_lock) return _openReaders.Count == 0 ? LogIndex.End : _openReaders.Min();
+        lock (_lock) return _openReaders.Count == 0 ? LogIndex.End : _openReaders.Min(static open => open.Index);
     }
 
     /// <summary>Returns whether a complete snapshot with this index exists.</summary>
@@ -100,15 +98,38 @@ internal sealed class SnapshotDirectory
         lock (_lock) return _complete.ContainsKey(index.Value);
     }
 
-    /// <summary>Returns the size of the current snapshot, and the total size of newer snapshots, including incomplete ones.</summary>
-    internal (long Current, long Pending) Measure(LogIndex current)
+    /// <summary>Returns true if a reader keeps the files of a snapshot that the current one has replaced.</summary>
+    internal bool HasObsoleteReaders(LogIndex current)
+    {
+        lock (_lock) return _openReaders.Exists(open => open.Index <= current && open != _complete.GetValueOrDefault(current.Value));
+    }
+
+    /// <summary>Returns the size of the current snapshot, and the bytes written for newer ones, including incomplete ones.</summary>
+    internal (SnapshotSize Current, long Pending) Measure(LogIndex current)
     {
         lock (_lock)
         {
-            var pending = _complete.Where(file => file.Key > current.Value).Sum(file => file.Value)
-                + _temporaries.Values.Sum(writer => writer?.Length ?? 0);
-            return (_complete.GetValueOrDefault(current.Value), pending);
+            var pending = 0L;
+            foreach (var stored in _complete.Values) pending += stored.Index > current ? stored.Size.WrittenBytes : 0;
+            foreach (var writer in _temporaries.Values) pending += writer?.DiskBytes ?? 0;
+            return (_complete.GetValueOrDefault(current.Value)?.Size ?? default, pending);
         }
+    }
+
+    /// <summary>Records damage that a running server has found in one of these files, so that a new snapshot replaces it.</summary>
+    internal void MarkDamaged(DamagedDataException damage)
+    {
+        var name = Path.GetFileName(damage.File);
+        if (FileNames.IsDataFile(name, out var id)) DataFiles.MarkDamaged(id);
+        if (!FileNames.IsSnapshot(name, out var index)) return;
+        lock (_lock) _complete.GetValueOrDefault(index)?.IsDamaged = true;
+    }
+
+    /// <summary>Returns true if a snapshot or one of its data files is known to be damaged.</summary>
+    internal bool IsDamaged(LogIndex index)
+    {
+        lock (_lock)
+            return _complete.TryGetValue(index.Value, out var stored) && (stored.IsDamaged || DataFiles.IsAnyDamaged(stored.Files));
     }
 
     /// <summary>Deletes all snapshots before <paramref name="index"/>. Open readers are not affected.</summary>
@@ -117,37 +138,49 @@ internal sealed class SnapshotDirectory
     /// <summary>Deletes all snapshots except the current one. Called at startup, when any newer file was never made current.</summary>
     internal void DropAllExcept(LogIndex index)
     {
+        DataFiles.AddExisting();
+        if (index != LogIndex.Zero)
+        {
+            using var reader = Open(index);
+            Register(index, reader.Length, reader.DataFiles, writtenBytes: 0);
+        }
+
         Drop(found => found != index.Value);
-        if (index == LogIndex.Zero) return;
-        using var file = _files.Open(FileNames.Snapshot(index.Value));
-        lock (_lock) _complete[index.Value] = file.Length;
     }
 
     /// <summary>Reads a new file back, and gives it its final name.</summary>
     /// <param name="verifier">Receives the content; null to verify only the file's checksums.</param>
     internal void Publish(SnapshotFileWriter writer, IoThrottle throttle, SnapshotReader? verifier, CancellationToken cancellation)
     {
-        var name = FileNames.Snapshot(writer.Position.Index.Value);
-        long length;
-        using (var reader = new SnapshotFileReader(_files.Open(writer.TemporaryName), _files.PathOf(writer.TemporaryName)))
+        IReadOnlyList<DataFile> files;
+        using (var reader = SnapshotFileReader.Open(_files, writer.TemporaryName))
         {
-            reader.Verify(throttle, verifier, cancellation);
-            length = reader.Length; // The writer counts its last frame as a full one.
+            reader.VerifyOnDisk(throttle, verifier, cancellation);
+            files = reader.DataFiles;
         }
 
-        Reserve.RunWithReserve(() => _files.Rename(writer.TemporaryName, name));
-        _files.SyncDirectory();
-        lock (_lock)
+        // A file that replaces the current one's name is current at once, so all earlier names must be durable before.
+        if (Has(writer.Position.Index)) _files.SyncDirectory();
+        lock (_namesLock)
         {
-            _temporaries.Remove(writer.TemporaryName);
-            _complete[writer.Position.Index.Value] = length;
+            Reserve.RunWithReserve(() => _files.Rename(writer.TemporaryName, FileNames.Snapshot(writer.Position.Index.Value)));
+            var hold = Hold(files.Select(static file => file.Id)); // If the sync fails, either manifest may be the durable one.
+            _files.SyncDirectory();
+            lock (_lock)
+            {
+                _temporaries.Remove(writer.TemporaryName);
+                Register(writer.Position.Index, writer.Length, files, writer.DiskBytes);
+            }
+
+            hold.Dispose();
         }
     }
 
     internal void Abandon(SnapshotFileWriter writer)
     {
         lock (_lock) _temporaries.Remove(writer.TemporaryName);
-        if (_files.List().Contains(writer.TemporaryName)) _files.Delete(writer.TemporaryName);
+        _files.DeleteIfPresent(writer.TemporaryName);
+        DataFiles.DeleteUnused();
     }
 
     private SnapshotFileWriter Start(
@@ -168,22 +201,56 @@ internal sealed class SnapshotDirectory
         }
     }
 
-    private void Close(LogIndex index)
+    private DataFileHold Hold(IEnumerable<DataFileId> ids)
     {
-        lock (_lock) _openReaders.Remove(index);
+        var hold = new DataFileHold(DataFiles);
+        foreach (var id in ids) Invariant.Holds(hold.TryAdd(id));
+        return hold;
+    }
+
+    private void Register(LogIndex index, long length, IReadOnlyList<DataFile> files, long writtenBytes)
+    {
+        var size = new SnapshotSize(length, files.Count, files.Sum(static file => file.Length), writtenBytes);
+        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id)));
+        lock (_lock)
+        {
+            _complete.GetValueOrDefault(index.Value)?.Files.Dispose();
+            _complete[index.Value] = stored;
+        }
+    }
+
+    private void Close(Stored stored, DataFileHold hold)
+    {
+        hold.Dispose();
+        lock (_lock) _openReaders.Remove(stored);
     }
 
     private void Drop(Predicate<long> isObsolete)
     {
-        var dropped = false;
-        foreach (var name in _files.List())
+        lock (_namesLock)
         {
-            if (!FileNames.IsSnapshot(name, out var index) || !isObsolete(index)) continue;
-            lock (_lock) _complete.Remove(index);
-            _files.Delete(name);
-            dropped = true;
+            var names = _files.List().Where(name => FileNames.IsSnapshot(name, out var index) && isObsolete(index)).ToList();
+            foreach (var name in names) _files.Delete(name);
+            if (names.Count > 0) _files.SyncDirectory();
+            lock (_lock)
+            {
+                foreach (var (index, stored) in _complete)
+                    if (isObsolete(index) && _complete.Remove(index)) stored.Files.Dispose();
+            }
         }
 
-        if (dropped) _files.SyncDirectory();
+        DataFiles.DeleteUnused();
+    }
+
+    /// <summary>A complete snapshot.</summary>
+    private sealed class Stored(LogIndex index, SnapshotSize size, DataFileHold files)
+    {
+        public LogIndex Index => index;
+
+        public SnapshotSize Size => size;
+
+        public DataFileHold Files => files;
+
+        public bool IsDamaged { get; set; }
     }
 }

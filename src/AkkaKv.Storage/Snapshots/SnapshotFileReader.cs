@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
@@ -9,23 +10,20 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotFileReader : IDisposable
 {
-    /// <summary>The number of frames that <see cref="ReadState"/> reads and verifies in parallel.</summary>
+    /// <summary>The number of frames that are read and verified in parallel when the state is loaded.</summary>
     private const int FramesPerRead = 16;
 
+    private readonly IFileSystem _files;
     private readonly IFile _file;
     private readonly string _path;
     private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
-    private readonly Action? _onClosed;
     private readonly uint _seed;
     private readonly long _frames;
     private long _loaded = -1;
 
-    /// <exception cref="DamagedDataException">The header or the file's length is invalid.</exception>
-    internal SnapshotFileReader(IFile file, string path, Action? onClosed = null)
+    private SnapshotFileReader(IFileSystem files, IFile file, string path)
     {
-        _file = file;
-        _onClosed = onClosed;
-        _path = path;
+        (_files, _file, _path) = (files, file, path);
         Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
         if (ReadFile(0, header) < header.Length || !SnapshotFileFormat.TryReadHeader(header, out var cluster, out var position, out _seed))
             throw new DamagedDataException(path, 0, "the snapshot's header is corrupt");
@@ -47,9 +45,30 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <summary>The content's length in bytes.</summary>
     public long Length { get; }
 
+    /// <summary>The files that hold the items; none if they are in the content.</summary>
+    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
+    public IReadOnlyList<DataFile> DataFiles => field ??= FindDataFiles();
+
+    internal Action? OnClosed { get; set; }
+
+    /// <exception cref="DamagedDataException">The file is missing, or its header or length is invalid.</exception>
+    public static SnapshotFileReader Open(IFileSystem files, string name)
+    {
+        var file = files.OpenRequired(name, "the snapshot that the log refers to is missing");
+        try
+        {
+            return new SnapshotFileReader(files, file, files.PathOf(name));
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Reads content starting at <paramref name="offset"/>.</summary>
     /// <returns>The number of bytes read, which is less than requested only at the end.</returns>
-    /// <exception cref="DamagedDataException">A frame is corrupt (rule R13: the process stops).</exception>
+    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public int Read(long offset, Span<byte> destination)
     {
         var total = 0;
@@ -69,12 +88,16 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <summary>Decodes the content, on all cores.</summary>
     /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
     /// <param name="progress">Is kept up to date, and stays as it is after a failure.</param>
-    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public KeyValueState ReadState(bool includeItems = true, LoadProgress? progress = null, CancellationToken cancellation = default)
+    /// <exception cref="DamagedDataException">A file is missing or corrupt.</exception>
+    public KeyValueState ReadState(bool includeItems = true, LoadProgress? progress = null, CancellationToken cancellation = default) =>
+        ReadState(new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run }, progress, cancellation);
+
+    /// <summary>Decodes the content with a given reader.</summary>
+    public KeyValueState ReadState(SnapshotReader reader, LoadProgress? progress = null, CancellationToken cancellation = default)
     {
         progress ??= new LoadProgress();
-        (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length);
-        var reader = new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run };
+        (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length + DataFiles.Sum(static file => file.Length));
+        reader.DataFiles = ReadDataFile;
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
         Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
         for (var first = 0L; first < _frames; first += FramesPerRead)
@@ -83,23 +106,48 @@ internal sealed class SnapshotFileReader : IDisposable
             var count = (int)Math.Min(FramesPerRead, _frames - first);
             ParallelPieces.Run(count, piece => ReadFrame(first + piece, FrameAt(first + piece)));
             for (var i = 0; i < count; i++) reader.Append(FrameAt(first + i)[SnapshotFileFormat.FrameHeaderBytes..]);
-            progress.LoadedBytes = Math.Min(Length, (first + count) * SnapshotFileFormat.FrameBytes);
+            OnLoaded((int)Math.Min(count * SnapshotFileFormat.FrameBytes, Length - (first * SnapshotFileFormat.FrameBytes)));
         }
 
         var state = reader.Complete();
         progress.Length = 0;
         return state;
+
+        void OnLoaded(int bytes)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            progress.LoadedBytes += bytes;
+        }
+
+        void ReadDataFile(DataFile file, DataFileDecoder decoder)
+        {
+            using var data = Open(file);
+            data.ReadAll(decoder, OnLoaded);
+        }
     }
 
-    /// <summary>Reads the whole file to verify its checksums.</summary>
-    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public void Verify() => Verify(new IoThrottle(pause: null), verifier: null, CancellationToken.None);
+    /// <summary>Reads the file and its data files to verify their checksums.</summary>
+    /// <exception cref="DamagedDataException">A file is missing or corrupt.</exception>
+    public void Verify()
+    {
+        for (var number = 0L; number < _frames; number++) Load(number);
+        foreach (var file in DataFiles)
+        {
+            using var reader = Open(file);
+            reader.ReadAll(decoder: null);
+        }
+    }
 
+    /// <summary>Opens one of the <see cref="DataFiles"/>.</summary>
+    public DataFileReader Open(DataFile file) => new(_files, file);
+
+    /// <summary>Verifies this file alone, as it is on the disk and not in the page cache.</summary>
     /// <param name="verifier">Receives the content; null to verify only the checksums.</param>
     /// <exception cref="SnapshotDamagedException">The verifier refuses the content.</exception>
-    internal void Verify(IoThrottle throttle, SnapshotReader? verifier, CancellationToken cancellation)
+    internal void VerifyOnDisk(IoThrottle throttle, SnapshotReader? verifier, CancellationToken cancellation)
     {
         const int framesPerChunk = IoThrottle.ChunkBytes / SnapshotFileFormat.FrameBytes;
+        _file.DropCache();
         for (var number = 0L; number < _frames; number++)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -117,7 +165,7 @@ internal sealed class SnapshotFileReader : IDisposable
     public void Dispose()
     {
         _file.Dispose();
-        _onClosed?.Invoke();
+        OnClosed?.Invoke();
     }
 
     private ReadOnlySpan<byte> Load(long number)
@@ -144,15 +192,12 @@ internal sealed class SnapshotFileReader : IDisposable
             throw new DamagedDataException(_path, offset, "a snapshot frame is corrupt");
     }
 
-    private int ReadFile(long offset, Span<byte> destination)
+    private int ReadFile(long offset, Span<byte> destination) => _file.ReadDurable(offset, destination, _path);
+
+    private List<DataFile> FindDataFiles()
     {
-        try
-        {
-            return _file.Read(offset, destination);
-        }
-        catch (StorageFailureException exception) when (exception.IsUnreadable)
-        {
-            throw new DamagedDataException(_path, offset, "the read failed with an I/O error");
-        }
+        var scanner = new ManifestScanner();
+        for (var number = 0L; number < _frames && !scanner.IsComplete; number++) scanner.Take(Load(number));
+        return scanner.Files;
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
@@ -36,6 +37,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         _throttle = throttle;
         _cancellation = cancellation;
         Position = position;
+        DataFiles = new DataFileWriter(storage.DataFiles, OnChunk);
         Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
         _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
         try
@@ -54,6 +56,12 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 
     /// <summary>The number of content bytes written so far.</summary>
     public long Length => (Volatile.Read(ref _frames) * SnapshotFileFormat.FrameBytes) + _fill;
+
+    /// <summary>Writes the new data files that the content refers to.</summary>
+    public DataFileWriter DataFiles { get; }
+
+    /// <summary>The bytes written so far, with those of the data files.</summary>
+    public long DiskBytes => Length + DataFiles.TotalBytes;
 
     internal string TemporaryName => _file.Name;
 
@@ -80,22 +88,26 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 
     /// <summary>Writes a view as the whole content, and completes the file if that reads back as the same state.</summary>
     /// <param name="operations">The commands that this build supports. Only simulations use a different set.</param>
+    /// <param name="files">The data files of a checkpoint, which are written as they are enumerated.</param>
     /// <exception cref="SnapshotDamagedException">The content does not read back.</exception>
     /// <exception cref="DamagedDataException">The disk has damaged the new file. No other file is affected.</exception>
-    public void Complete(PointInTimeView view, OperationSet? operations = null)
+    public void Complete(PointInTimeView view, OperationSet? operations = null, IEnumerable<DataFile>? files = null)
     {
         _view = view;
         var digest = new StateDigest();
-        var writer = new SnapshotWriter(view, digest);
+        var writer = new SnapshotWriter(view, digest, files);
         while (writer.WriteNext(this))
         {
         }
 
-        Publish(SnapshotReader.Verifying(digest, operations));
+        var verifier = SnapshotReader.Verifying(digest, operations);
+        verifier.DataFiles = static (_, _) => { }; // Each has been read back by itself.
+        Publish(verifier);
     }
 
     public void Dispose()
     {
+        DataFiles.Dispose();
         if (_isClosed) return;
         _isClosed = true;
         _file.Dispose();
@@ -131,6 +143,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
         SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
         _storage.Reserve.Write(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
+        if (isLast) return;
         _frames++;
         _fill = 0;
         _unsynced += frame.Length;
@@ -139,6 +152,13 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
         _file.Sync();
         _unsynced = 0;
+        OnChunk();
+    }
+
+    private void OnChunk()
+    {
+        _cancellation.ThrowIfCancellationRequested();
+        if (_view is { IsClosed: false }) _view.ThrowIfAbandoned();
         if (_view is { IsAwaited: true } or { RetainedBytes: > RetainedBytesMax }) _throttle.SkipPause();
         else _throttle.Pause();
     }

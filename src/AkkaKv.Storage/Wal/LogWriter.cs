@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.Wal;
 
@@ -95,15 +96,11 @@ internal sealed class LogWriter : IDisposable
         _work.Set();
     }
 
-    /// <summary>Sets <see cref="ReplicaStorage.StateSnapshotBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
-    /// <param name="bytes">The size.</param>
-    /// <param name="applied">The last entry that the size includes.</param>
-    public void SetStateSnapshotBytes(long bytes, LogIndex applied)
+    /// <summary>Sets <see cref="DiskBudget.State"/>, and has the disk reserve enlarged if it has changed enough.</summary>
+    public void SetStateSize(StateSize size, LogIndex applied)
     {
-        var hasGrown = bytes > _storage.StateSnapshotBytes;
-        _storage.StateSnapshotBytes = bytes;
-        _storage.StateIndex = applied;
-        if (hasGrown && _storage.IsCleanupDue) RequestCleanup();
+        _storage.Budget.State = (size, applied);
+        if (_storage.Budget.IsUpdateDue) RequestCleanup();
     }
 
     /// <summary>Writes the queued records, unless the disk is full or has failed, and stops the threads.</summary>
@@ -228,7 +225,7 @@ internal sealed class LogWriter : IDisposable
 
         lock (_lock) _pending.RemoveRange(0, done);
         ReportDiskSpace(isFull: _pending.Count > 0, reserveSpace: null);
-        if (needsCleanup || _storage.IsCleanupDue) RequestCleanup();
+        if (needsCleanup || _storage.Budget.IsUpdateDue) RequestCleanup();
     }
 
     /// <summary>A snapshot of a diverged state may be completed after the newer one that repairs it, and must not displace it.</summary>
@@ -267,8 +264,13 @@ internal sealed class LogWriter : IDisposable
         if (position == _skippedTo && position == _storage.Log.Base) _listener.OnCheckpoint(position);
         _skippedTo = null;
 
-        // A newer snapshot may have been installed in the meantime.
-        if (position.Index <= _storage.Log.Base.Index) return;
+        // A newer snapshot may have been installed in the meantime, and one of the same entry needs no record.
+        if (position.Index <= _storage.Log.Base.Index)
+        {
+            RequestCleanup();
+            return;
+        }
+
         _watchdog.BeginWrite();
         _isCheckpointStuck = !_storage.Log.TryCheckpoint(position);
         _watchdog.EndWrite();
@@ -361,7 +363,8 @@ internal sealed class LogWriter : IDisposable
         }
     }
 
-    private void PauseCleanup(TimeSpan time) => TimedWait.While(_cleanupLock, time, () => !_isCleanupStopping);
+    /// <summary>A deletion does not pause while the reserve waits to be enlarged.</summary>
+    private void PauseCleanup(TimeSpan time) => TimedWait.While(_cleanupLock, time, () => !_isCleanupStopping && !_isCleanupRequested);
 
     private void Fail(Exception failure)
     {

@@ -88,7 +88,8 @@ public sealed class StorageLoaderTests : IDisposable
     {
         var opening = Begin();
         var recovered = await opening.Take(CreateReplica);
-        var (position, _) = await TakeSnapshotAsync(recovered);
+        var position = recovered.Replica.State.Applied;
+        await TakeSnapshotAsync(recovered);
         _gate.Reset();
 
         await AssertCancelledBeforeUnlockingAsync(opening, Queue(recovered.Snapshots, () => recovered.Snapshots.Load(position)));
@@ -120,8 +121,8 @@ public sealed class StorageLoaderTests : IDisposable
         Assert.Throws<OperationCanceledException>(() => file.Append(new byte[4 * 1024 * 1024]));
     }
 
-    private static Task<(LogPosition Position, long Length)> TakeSnapshotAsync(RecoveryResult recovered) =>
-        recovered.Snapshots.TakeAsync(recovered.Replica.State.OpenView(), ClusterId.None);
+    private static Task<long> TakeSnapshotAsync(RecoveryResult recovered) =>
+        recovered.Snapshots.TakeAsync(recovered.Storage.Checkpoints.Begin(recovered.Replica.State));
 
     private static Task<T> Queue<T>(SnapshotFiles snapshots, Func<T> work)
     {

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Snapshots;
 
@@ -39,6 +40,25 @@ public sealed class SnapshotScheduleTests
         schedule.OnTaken(length: 1);
         schedule.Count([], EntryBytes * 256); // The state has been replaced.
         Assert.False(schedule.IsDue);
+    }
+
+    [Theory]
+    [InlineData(2, 0, 3)]
+    [InlineData(20, 0, 10)]
+    [InlineData(20, 20, 20)]
+    [InlineData(400, 0, 100)]
+    public void Checkpoint_waits_for_a_log_that_justifies_its_writes_also_after_a_flush(int dirty, int large, int entries)
+    {
+        var schedule = ForSingleServer(3 * EntryBytes);
+        Take(schedule, length: 100 * EntryBytes);
+
+        schedule.OnCheckpointSize(new StateSize(500 * EntryBytes, dirty * EntryBytes, large * EntryBytes, large * EntryBytes), 0);
+        schedule.OnCheckpointSize(default, manifestBytes: 0);
+
+        AssertDueAfter(entries, schedule);
+        Take(schedule, length: 100 * EntryBytes);
+        schedule.OnCheckpointSize(default, manifestBytes: 0);
+        AssertDueAfter(3, schedule);
     }
 
     [Fact]

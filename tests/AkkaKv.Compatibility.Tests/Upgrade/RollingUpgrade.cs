@@ -40,6 +40,8 @@ internal sealed class RollingUpgrade : IDisposable
         var order = Ids.OrderBy(id => id == leader).ToList();
         Upgrade(order[0]);
         RunCorpus(order[0]);
+        RollBack(order[0], release);
+        Upgrade(order[0]);
         KillLeader();
         Upgrade(order[1]);
         do KillLeader();
@@ -51,9 +53,13 @@ internal sealed class RollingUpgrade : IDisposable
         _cluster[1].Process.WaitUntil(() => Level() == FeatureLevel.Current, $"level {FeatureLevel.Current} is committed");
         Verify($"level {FeatureLevel.Current} is committed");
 
+        foreach (var id in Ids) TakeSnapshot(id, isCheckpoint: true);
         foreach (var id in Ids) _cluster[id].Kill();
+        _cluster.Start(1, release);
+        Wait.For(async () => Assert.NotEqual(0, await _cluster[1].WaitForExitAsync()));
+        Assert.NotEmpty(_cluster[1].LogLinesWith($"level {FeatureLevel.Current}"));
         foreach (var id in Ids) _cluster.Start(id, ServerBuild.Current);
-        Verify("killed and restarted all servers");
+        Verify("killed all servers, saw the release refuse a checkpoint, and restarted them");
         Console.WriteLine("The rolling upgrade passed.");
     }
 
@@ -62,6 +68,21 @@ internal sealed class RollingUpgrade : IDisposable
         _cluster.Stop(id);
         _cluster.Start(id, ServerBuild.Current);
         Verify($"upgraded server {id}");
+    }
+
+    private void RollBack(int id, ServerBuild release)
+    {
+        TakeSnapshot(id, isCheckpoint: false);
+        _cluster.Stop(id);
+        _cluster.Start(id, release);
+        Verify($"rolled server {id} back, after it had written a snapshot");
+    }
+
+    private void TakeSnapshot(int id, bool isCheckpoint)
+    {
+        _cluster[id].Ask("BGREWRITEAOF");
+        Wait.For(() => _cluster[id].Process.WaitForOutputAsync("The requested snapshot is written"));
+        Assert.Equal(isCheckpoint, Directory.GetFiles(_cluster[id].DataDirectory, "data-*").Length > 0);
     }
 
     private void KillLeader()

@@ -101,15 +101,15 @@ internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskDecorato
         name == "log-next.wal" && !Disk.Names.Contains("identity") ? new FileDecorator(Disk.Open(name), static () => { }) : base.Open(name);
 }
 
-/// <summary>Skips the directory sync after a reused segment has got its name, which a new segment does not need.</summary>
-internal sealed class LateReuseDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
+/// <summary>Skips the directory sync after some renames.</summary>
+internal abstract class SkippedSyncDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     private bool _skipsSync;
 
     public override void Rename(string name, string newName)
     {
         base.Rename(name, newName);
-        _skipsSync = name == FileNames.ReusedSegment;
+        _skipsSync = SkipsSyncAfter(name, newName);
     }
 
     public override void SyncDirectory()
@@ -117,6 +117,14 @@ internal sealed class LateReuseDisk(SimulatedFileSystem disk) : DiskDecorator(di
         if (!_skipsSync) base.SyncDirectory();
         _skipsSync = false;
     }
+
+    protected abstract bool SkipsSyncAfter(string name, string newName);
+}
+
+/// <summary>Skips the directory sync after a reused segment has got its name, which a new segment does not need.</summary>
+internal sealed class LateReuseDisk(SimulatedFileSystem disk) : SkippedSyncDisk(disk)
+{
+    protected override bool SkipsSyncAfter(string name, string newName) => name == FileNames.ReusedSegment;
 }
 
 /// <summary>Skips the sync of a reused segment's header, so that the new name can be durable while the old header is.</summary>

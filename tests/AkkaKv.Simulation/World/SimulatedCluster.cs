@@ -164,6 +164,8 @@ internal sealed class SimulatedCluster
     /// <summary>The time from the end of the faults until every client had two replies.</summary>
     public double MillisecondsToRecover { get; private set; }
 
+    public SnapshotContents SnapshotContents { get; } = new();
+
     /// <summary>The number of snapshots that replicas took of their own state.</summary>
     public int Snapshots { get; set; }
 

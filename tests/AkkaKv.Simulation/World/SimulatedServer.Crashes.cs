@@ -100,6 +100,7 @@ internal sealed partial class SimulatedServer
         NewStoreId = new StoreId(_random.NextGuid()),
         SegmentBytes = _cluster.Plan.SegmentBytes,
         ReserveBytes = 16 * 1024,
+        DataFileBytes = 500,
         PrepareInBackground = false,
     };
 

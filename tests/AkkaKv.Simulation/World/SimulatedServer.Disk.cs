@@ -155,7 +155,11 @@ internal sealed partial class SimulatedServer
         var settings = _cluster.SettingsOf(Id);
         Heap = settings.Heap;
         recovered = recovered with { Entries = storage.Load(_ => recovered.State, settings.Log.ReplicaTailBytes).Entries };
-        Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
+        Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now))
+        {
+            Changes = Changes,
+            MustWaitForDisk = storage.Checkpoints.MustApplyingWait,
+        };
         _snapshotAt = recovered.Snapshot.Index;
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
         _cluster.Trace.Add(1, Id.Ordinal, recovered.Incarnation, Memory.Last.Index.Value);
@@ -175,11 +179,9 @@ internal sealed partial class SimulatedServer
     private KeyValueState LoadState(SnapshotFileReader? reader)
     {
         if (reader is null) return new KeyValueState(_storage?.Log.ClusterId ?? Durable!.Cluster);
-        var bytes = new byte[reader.Length];
-        reader.Read(0, bytes);
-        var content = new SnapshotReader { SupportedOperations = Software };
-        content.Append(bytes);
-        return content.Complete();
+        var state = reader.ReadState(new SnapshotReader { SupportedOperations = Software });
+        _cluster.SnapshotContents.OnLoaded(state);
+        return state;
     }
 
     private void StartWriting()
@@ -246,7 +248,7 @@ internal sealed partial class SimulatedServer
         _waiting.InsertRange(0, _writing);
         _writing.Clear();
         SetFull(isFull);
-        if (needsCleanup || _storage!.IsCleanupDue) CleanUp();
+        if (needsCleanup || _storage!.Budget.IsUpdateDue) CleanUp();
         ActivateCheckpoint();
         if (_waiting.Count == 0 && _random.Chance(0.5)) _storage!.Log.MarkDurable();
     }
@@ -290,8 +292,6 @@ internal sealed partial class SimulatedServer
         _isWriting = _isHeldBack = _isFull = _failsNextSync = false;
         _spaceAfterCleanup = _reportedSpace = DiskRoom.Enough;
         _waiting.Clear();
-        _view?.Dispose();
-        _view = null;
         _checkpoint = null;
         _readers.Clear();
         _received.Clear();

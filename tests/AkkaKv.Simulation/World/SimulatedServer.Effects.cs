@@ -14,9 +14,9 @@ internal sealed partial class SimulatedServer
     /// <summary>A log read includes the preceding entry, so it asks for this much more. Its result may be longer by as much.</summary>
     public const int PreviousEntryBytes = 1024;
 
-    private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];
+    private readonly Dictionary<SnapshotTransfer, SnapshotExport> _readers = [];
     private readonly Dictionary<SnapshotTransfer, MemoryStream> _received = [];
-    private PointInTimeView? _view;
+    private ClusterId _receivedCluster;
     private LogPosition? _checkpoint;
     private LogIndex _snapshotAt;
     private long _effectsUntil;
@@ -120,7 +120,7 @@ internal sealed partial class SimulatedServer
         if (position != LogPosition.Start && open.AtLeast <= position.Index)
         {
             if (_readers.ContainsKey(open.Transfer)) return;
-            var reader = _storage.Snapshots.Open(position);
+            var reader = new SnapshotExport(_storage.Snapshots.Open(position));
             _readers.Add(open.Transfer, reader);
             PostToReplica(() => replica.OnSnapshotOpened(open.Transfer, position, reader.Length));
             return;
@@ -136,6 +136,7 @@ internal sealed partial class SimulatedServer
         {
             _received.Clear();
             _received[write.Transfer] = new MemoryStream();
+            _receivedCluster = write.Cluster;
         }
 
         if (!_received.TryGetValue(write.Transfer, out var file)) return;
@@ -148,18 +149,13 @@ internal sealed partial class SimulatedServer
     private void InstallSnapshot(Effect.InstallSnapshot install, Replica replica)
     {
         if (!_received.Remove(install.Transfer, out var file)) return;
-        var bytes = file.ToArray();
-        KeyValueState state;
         try
         {
-            var reader = new SnapshotReader(loadsItems: false) { SupportedOperations = Software };
-            reader.Append(bytes);
-            state = reader.Complete();
             RunFileWork(FileWork.Installation, () =>
             {
-                using var writer = _storage!.Snapshots.Receive(state.Cluster, install.Position);
-                writer.Append(bytes);
-                writer.Complete();
+                using var import = new SnapshotImport(_storage!.Snapshots, _receivedCluster, install.Position);
+                import.Append(file.ToArray());
+                import.Complete();
             });
         }
         catch (StorageFailureException failure) when (failure.IsDiskFull)
@@ -168,59 +164,55 @@ internal sealed partial class SimulatedServer
             return;
         }
 
+        using var reader = _storage!.Snapshots.Open(install.Position);
+        var state = reader.ReadState(new SnapshotReader(loadsItems: false) { SupportedOperations = Software });
         PostToReplica(() => replica.OnSnapshotInstalled(install.Transfer, install.Position, state));
     }
 
     private void ConsiderSnapshot(Replica replica)
     {
         if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork)
-            (_storage!.StateSnapshotBytes, _storage.StateIndex) = (replica.State.SnapshotBytes, replica.State.AppliedIndex);
-        if (_storage!.IsCleanupDue && !TryRun(CleanUp)) return;
+            _storage!.Budget.State = (replica.State.Size, replica.State.AppliedIndex);
+        if (_storage!.Budget.IsUpdateDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
-        var isShort = _reportedSpace <= DiskRoom.Short && replica.State.AppliedIndex > _snapshotAt;
+        var isShort = _reportedSpace <= DiskRoom.Short && (replica.State.AppliedIndex > _snapshotAt || replica.WaitsForDisk);
         if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EffectiveEntriesPerSnapshot) BeginSnapshot(replica);
     }
 
     /// <summary>Opens a point-in-time view now, and writes it later, after the state has changed.</summary>
     private void BeginSnapshot(Replica replica)
     {
-        if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
-        if (replica.IsExecutingLargeWork) return;
-        if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _storage!.Log.Base.Index) return;
-        _view = replica.State.OpenView();
-        (_snapshotAt, _view.IsOwnSnapshot) = (_view.Position.Index, true);
+        if (replica.State.IsMetadataOnly || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
+        if (replica.IsExecutingLargeWork || _storage!.Checkpoints.IsBusy) return;
+        if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !(replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short)) return;
+        _cluster.SnapshotContents.OnBegun(replica.State);
+        var snapshot = _storage.Checkpoints.Begin(replica.State);
+        _snapshotAt = snapshot.Position.Index;
         var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * _cluster.Plan.SnapshotMilliseconds), () =>
         {
             if (generation != Generation) return;
             check();
-            TryRun(WriteOwnSnapshot);
+            TryRun(() => WriteOwnSnapshot(snapshot));
         });
     }
 
-    private void WriteOwnSnapshot()
+    private void WriteOwnSnapshot(Storage.Checkpoints.Checkpoint snapshot)
     {
-        var view = _view!;
-        _view = null;
         try
         {
-            RunFileWork(FileWork.Snapshot, () =>
-            {
-                using var writer = _storage!.Snapshots.Create(view.Cluster, view.Position);
-                writer.Complete(view, Software);
-            });
+            RunFileWork(FileWork.Snapshot, () => snapshot.Write(Software));
         }
         catch (Exception failure) when (failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException)
         {
-            view.Dispose();
             return; // The next snapshot tries again.
         }
 
         _cluster.Snapshots++;
-        Checkpoint(view.Position);
+        Checkpoint(snapshot.Position);
     }
 
     private void Checkpoint(LogPosition position)
@@ -236,11 +228,17 @@ internal sealed partial class SimulatedServer
     {
         if (_checkpoint is not { } position || _storage!.Log.Last < position.Index) return;
         if (_writing.Concat(_waiting).Any(record => Replaces(record, position))) return;
-        _checkpoint = null;
-        if (position.Index <= _storage.Log.Base.Index) return;
+        if (position.Index <= _storage.Log.Base.Index)
+        {
+            _checkpoint = null;
+            CleanUp();
+            return;
+        }
+
         RunFileWork(FileWork.Cleanup, () =>
         {
             if (!_storage.Log.TryCheckpoint(position)) return;
+            _checkpoint = null;
             _cluster.Trace.Log($"{Id} has a snapshot up to {position}");
             var replica = Replica!;
             PostToReplica(() => replica.OnSnapshotTaken(position));

@@ -88,16 +88,16 @@ internal sealed class Databases
     /// <inheritdoc cref="KeyTable.LargeCollectionBytes"/>
     public long LargeCollectionBytes => Sum(static keyspace => keyspace.Table.LargeCollectionBytes);
 
-    /// <inheritdoc cref="SlabHeap.UnusedBytes"/>
-    public long UnusedSlabBytes => Sum(static keyspace => keyspace.Table.Heap.UnusedBytes);
+    /// <summary>The memory that is not in <see cref="Memory"/>: <see cref="SlabHeap.UnusedBytes"/>, and the places of the blocks.</summary>
+    public long SlabOverheadBytes => Sum(static keyspace => keyspace.Table.Heap.UnusedBytes + keyspace.Table.Files.Places.Bytes);
 
     /// <summary>True if <see cref="Compact"/> may have work.</summary>
     public bool IsSparse => Reclaimer.HasHolds
         ? Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: true) == true)
         : Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: false) == true);
 
-    /// <summary>The most bytes that the items of all databases take in a snapshot.</summary>
-    public long SnapshotBytes => Sum(static keyspace => keyspace.Table.SnapshotBytes);
+    /// <summary>What the items of all databases take on disk.</summary>
+    public StateSize Size => Sum(static keyspace => keyspace.Table.Files.Size);
 
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static keyspace => keyspace.Evicted);
@@ -272,14 +272,17 @@ internal sealed class Databases
     {
         Views.Add(view);
         var access = only is null ? ItemAccess.Copy : ItemAccess.KeyOnly;
-        for (var number = 0; number < _keyspaces.Length; number++)
-        {
-            if (_keyspaces[number] is { } keyspace && (only ?? number) == number) view.Add(number, keyspace.Table, access);
-        }
+        foreach (var (number, table) in ListTables(staged))
+            if ((only ?? number) == number) view.Add(number, table, access);
+    }
 
-        for (var number = 0; number < _keyspaces.Length; number++)
+    /// <summary>Lists these tables and those of a staging area, with their numbers in a snapshot. For any thread.</summary>
+    public IEnumerable<(int Database, KeyTable Table)> ListTables(Databases? staged)
+    {
+        for (var number = 0; number < 2 * FirstStaged; number++)
         {
-            if (staged?.Find(number) is { } keyspace) view.Add(FirstStaged + number, keyspace.Table, access);
+            var keyspace = number < FirstStaged ? Find(number) : staged?.Find(number - FirstStaged);
+            if (keyspace is not null) yield return (number, keyspace.Table);
         }
     }
 

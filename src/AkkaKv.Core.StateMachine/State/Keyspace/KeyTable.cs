@@ -65,6 +65,8 @@ internal sealed class KeyTable
 
     public LargeKeys LargeKeys { get; }
 
+    public TableFiles Files { get; } = new();
+
     public CacheableKeys CacheableKeys { get; } = new();
 
     /// <summary>Null unless something is derived from the keys. It stays with the table when that is flushed or swapped.</summary>
@@ -87,9 +89,6 @@ internal sealed class KeyTable
 
     /// <summary>Returns the number of keys that a policy may evict. It never evicts a lock (rule R32).</summary>
     public long EvictableCount(EvictionPolicy policy) => (policy.IsVolatile() ? Expiries.Count : Count) - Expiries.LockCount;
-
-    /// <summary>The most bytes that the items take in a snapshot.</summary>
-    public long SnapshotBytes { get; private set; }
 
     /// <summary>Returns the number of keys in a hash slot, counted like <see cref="Count"/>. May be called from any thread.</summary>
     public int CountIn(int slot) => _slotCounts?[slot] ?? 0;
@@ -156,6 +155,7 @@ internal sealed class KeyTable
         var (number, address) = (NumberOf(item.Hash), item.Location.Address);
         Observer?.OnChanging(old, item);
         CacheableKeys.OnChange(old, item);
+        Files.OnChanging(old, item);
         Preserve(item.Hash, old?.Location.Address ?? default, address);
         if (_partitions[number] is not { } partition)
         {
@@ -184,6 +184,7 @@ internal sealed class KeyTable
         var number = NumberOf(item.Hash);
         Observer?.OnChanging(item, null);
         CacheableKeys.OnChange(item, null);
+        Files.OnChanging(item, null);
         Preserve(item.Hash, item.Location.Address, default);
         var partition = _partitions[number]!;
         partition.Remove(item.Hash, item.Location.Address);
@@ -199,6 +200,7 @@ internal sealed class KeyTable
     /// <summary>Rewrites the header of a record without moving it, and returns the new view. The caller then links that.</summary>
     public RecordItem Rewrite(RecordItem old, in RecordHeader header)
     {
+        Files.OnChanging(old, old);
         Preserve(old.Hash, old.Location.Address, default);
         return Heap.Write(old.Location.Address, header, old.Hash);
     }
@@ -206,6 +208,7 @@ internal sealed class KeyTable
     /// <summary>Follows a record that has been copied to another address. The caller then frees the original.</summary>
     public void OnMoved(ulong hash, BlockAddress original, BlockAddress copy, bool hasExpiry)
     {
+        Files.OnMoved(Heap, hash, original, copy);
         Preserve(hash, original, copy);
         PartitionOf(hash)!.Replace(hash, original, copy);
         if (hasExpiry) Expiries.OnMoved(copy);
@@ -228,7 +231,6 @@ internal sealed class KeyTable
         ItemMemory += memory;
         if (item.Location.Address.IsObject && item.Type != ItemType.String) LargeCollectionBytes += memory.Bytes;
         if (item.Location.Address.IsObject) LargeKeys.OnChange(item, sign * memory.Bytes, isLinked: sign > 0);
-        SnapshotBytes += sign * item.SnapshotBytes;
     }
 
     private void Preserve(ulong hash, BlockAddress old, BlockAddress replacement)

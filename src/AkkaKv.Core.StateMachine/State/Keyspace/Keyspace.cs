@@ -291,7 +291,9 @@ internal sealed class Keyspace(int number, Databases owner)
         value = default;
         if (item is not StringItem text) return false;
         owner.Observers.OnWrite(number, item, item);
-        return !MustPreserve(item) && text.TryOverwrite(length, version, out value);
+        if (MustPreserve(item)) return false;
+        Table.Files.OnChanging(item, item);
+        return text.TryOverwrite(length, version, out value);
     }
 }
 

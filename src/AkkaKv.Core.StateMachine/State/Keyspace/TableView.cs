@@ -9,27 +9,10 @@ namespace AkkaKv.Core.State;
 /// </summary>
 /// <param name="access"><see cref="ItemAccess.Copy"/> or <see cref="ItemAccess.KeyOnly"/>.</param>
 /// <param name="onPreserved">Gets the size of each item that the writer has handed over; may be null.</param>
-internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>? onPreserved) : IDisposable
+internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>? onPreserved) : ITableReader
 {
-    /// <summary>The most preserved items in one batch.</summary>
-    private const int BatchMax = 256;
-
-    /// <summary>The bytes of copies that end a batch. They are not counted once the reader has taken them.</summary>
-    private const int BatchBytesMax = 256 * 1024;
-
-    /// <summary>By how much a preserved object and its place in the queue exceed its estimate.</summary>
-    private const int CopyOverheadBytes = 128;
-
     private readonly Lock _gate = new();
-    private readonly RecordQueue _preservedRecords = new();
-
-    /// <summary>The other preserved items: objects, long records, and the keys of a view without values.</summary>
-    private readonly Queue<(Item Item, long Bytes, HeldItems.Held? Held)> _preserved = new();
-
-    /// <summary>The objects among the preserved items, and among those that the reader has taken last and is still reading.</summary>
-    private readonly HeldItems _held = new();
-    private readonly List<HeldItems.Held> _heldByReader = [];
-
+    private readonly PreservedItems _preserved = new(access);
     private readonly RecordItem _view = new();
 
     /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
@@ -40,8 +23,6 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
 
     private KeyTable? _table = table;
     private int _nextPartition;
-    private long _preservedBytes;
-    private long _flushedBytes;
 
     public bool IsClosed => Volatile.Read(ref _table) is null;
 
@@ -50,16 +31,14 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     {
         get
         {
-            lock (_gate) return _table is null ? 0 : _preservedRecords.Bytes + _preservedBytes + _held.Bytes + _flushedBytes;
+            lock (_gate) return _table is null ? 0 : _preserved.Bytes;
         }
     }
 
     /// <inheritdoc cref="OldVersionReader.Measure"/>
     public void Measure(KeyValueState state)
     {
-        if (Volatile.Read(ref _table) is not { } table) return;
-        if (state.Contains(table)) _held.Measure(state, table);
-        else Volatile.Write(ref _flushedBytes, table.Memory.Bytes);
+        if (Volatile.Read(ref _table) is { } table) _preserved.Measure(state, table);
     }
 
     /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
@@ -67,14 +46,8 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     {
         while (items.Count == 0 && Volatile.Read(ref _table) is { } table)
         {
-            lock (_gate)
-            {
-                foreach (var held in _heldByReader) _held.Remove(held);
-                _heldByReader.Clear();
-                TakePreserved(items);
-                if (items.Count > 0) break;
-            }
-
+            lock (_gate) _preserved.Take(items);
+            if (items.Count > 0) break;
             if (_nextPartition == KeyTable.PartitionCount) Dispose();
             else ReadPartition(table, items);
         }
@@ -97,7 +70,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
             {
                 var item = _table.Heap.Read(old, hash, _view)!;
                 bytes = item.MemoryBytes;
-                Enqueue(item, replacement);
+                _preserved.Add(item, replacement);
                 Exclude(old);
             }
 
@@ -114,31 +87,9 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         lock (_gate)
         {
             Volatile.Write(ref _table, null);
-            _preservedRecords.Clear();
             _preserved.Clear();
-            _preservedBytes = 0;
-            _preserved.TrimExcess();
-            _held.Clear();
-            _heldByReader.Clear();
             _view.Clear();
             Array.Clear(_excluded);
-        }
-    }
-
-    private void TakePreserved(List<Item> items)
-    {
-        var end = _preservedRecords.Bytes + _preservedBytes - BatchBytesMax;
-        bool HasRoom() => items.Count < BatchMax && _preservedRecords.Bytes + _preservedBytes > end;
-        while (HasRoom() && _preservedRecords.TryDequeue(_view)) items.Add(_view.Pin());
-        while (HasRoom() && _preserved.TryDequeue(out var next))
-        {
-            items.Add(next.Item);
-            _preservedBytes -= next.Bytes;
-            if (next.Held is not { } held) continue;
-
-            // An object ends the batch, so that it is released as soon as it has been read.
-            _heldByReader.Add(held);
-            return;
         }
     }
 
@@ -158,24 +109,13 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
             for (var i = 0; i < items.Count && _table is not null; i++)
             {
                 if (IsExcluded(_addresses[i])) continue;
-                if (access == ItemAccess.Copy && _addresses[i].IsObject) _heldByReader.Add(_held.Add(database: 0, items[i]));
+                if (access == ItemAccess.Copy && _addresses[i].IsObject) _preserved.HoldForReader(items[i]);
                 items[count++] = items[i];
             }
 
             items.RemoveRange(count, items.Count - count);
             Volatile.Write(ref _nextPartition, number + 1);
         }
-    }
-
-    private void Enqueue(Item item, BlockAddress replacement)
-    {
-        if (access == ItemAccess.Copy && item is RecordItem whole && _preservedRecords.TryEnqueue(whole)) return;
-        var kept = item is RecordItem record ? record.As(access) : item;
-        var sharesPages = item is CollectionItem && replacement.IsObject;
-        var held = item is RecordItem ? null : _held.Add(database: 0, item, sharesPages ? 0 : item.Memory.Bytes);
-        var bytes = CopyOverheadBytes + (held is not null ? 0 : access == ItemAccess.Copy ? item.Memory.Bytes : item.Key.Length);
-        _preserved.Enqueue((kept, bytes, held));
-        _preservedBytes += bytes;
     }
 
     private bool IsExcluded(BlockAddress address) =>

@@ -43,6 +43,9 @@ internal sealed class SizeClass(int number)
 
     public int Number => number;
 
+    /// <summary>The number of blocks, including holes.</summary>
+    public int BlockCount => _blocks.Count;
+
     public int BlockBytes { get; } = BytesOf(number);
 
     /// <inheritdoc cref="SlabArray{T}.CapacityBytes"/>

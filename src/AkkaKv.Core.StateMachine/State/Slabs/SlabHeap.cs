@@ -166,6 +166,7 @@ internal sealed class SlabHeap
             var unused = _sparse[i].UnusedBytes;
             if (!hasHolds || _sparse[i].IsVerySparse) budget = Compact(_sparse[i], table, budget, hasHolds);
             _unusedSlabBytes += _sparse[i].UnusedBytes - unused;
+            table.Files.Trim(_sparse[i].Number, _sparse[i].BlockCount);
             if (!_sparse[i].IsSparse) _sparse.RemoveAt(i);
         }
 

@@ -16,6 +16,7 @@ internal sealed class PointInTimeView : OldVersionReader
     private const int UncheckedBytesMax = 256 * 1024;
 
     private readonly List<(int Database, TableView View)> _tables = [];
+    private readonly List<ITableReader> _readers = [];
     private readonly List<Item> _batch = [];
     private int _current;
     private long _uncheckedBytes;
@@ -67,7 +68,7 @@ internal sealed class PointInTimeView : OldVersionReader
         get
         {
             var bytes = Math.Max(0, TransientBytes - Volatile.Read(ref _stateTransientBytes));
-            foreach (var (_, view) in _tables) bytes += view.RetainedBytes;
+            foreach (var reader in _readers) bytes += reader.RetainedBytes;
             return bytes;
         }
     }
@@ -96,7 +97,7 @@ internal sealed class PointInTimeView : OldVersionReader
 
     public override void Measure(KeyValueState state)
     {
-        foreach (var (_, view) in _tables) view.Measure(state);
+        foreach (var reader in _readers) reader.Measure(state);
         Volatile.Write(ref _stateTransientBytes, state.TransientBytes);
     }
 
@@ -123,13 +124,23 @@ internal sealed class PointInTimeView : OldVersionReader
     internal void Add(int database, KeyTable table, ItemAccess access)
     {
         _tables.Add((database, table.OpenView(access, OnPreserved)));
+        _readers.Add(_tables[^1].View);
         Count += table.Count;
+    }
+
+    /// <summary>Adds a database to the view of a checkpoint. Its items are read from the result, and not from the view.</summary>
+    internal TableCapture Capture(int database, KeyTable table, CleaningPlan plan)
+    {
+        var capture = new TableCapture(database, table, plan, OnPreserved);
+        _readers.Add(capture);
+        Count += table.Count;
+        return capture;
     }
 
     /// <summary>An abandoned view stays open, so that the items which its reader has already taken do not change.</summary>
     private protected override void Release()
     {
-        foreach (var (_, view) in _tables) view.Dispose();
+        foreach (var reader in _readers) reader.Dispose();
         Array.Fill(StagedBytes, []);
     }
 

@@ -32,10 +32,10 @@ internal sealed class RecordBatch
     public int PieceCount => (_count + RecordsPerPiece - 1) / RecordsPerPiece;
 
     /// <summary>Adds a record that <see cref="RecordHeader.Fits"/>. No piece of any batch may be running.</summary>
-    public void Add(Keyspace keyspace, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void Add(Keyspace keyspace, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Place place)
     {
         if (_count == _records.Length) Array.Resize(ref _records, 2 * _count);
-        _records[_count++] = new Pending(keyspace, header, keyspace.Table.Heap.Reserve(header), _bytes.WrittenCount);
+        _records[_count++] = new Pending(keyspace, header, keyspace.Table.Heap.Reserve(header), _bytes.WrittenCount, place);
         _bytes.Write(key);
         _bytes.Write(value);
     }
@@ -67,13 +67,14 @@ internal sealed class RecordBatch
             var item = table.Heap.Read(pending.Address, pending.Hash, _item)!;
             if (table.Find(item.Key, pending.Hash, ItemAccess.View, _found) is not null) return false;
             pending.Keyspace.Link(null, item);
+            table.Files.Move(pending.Address, item, pending.Place);
         }
 
         return true;
     }
 
     /// <param name="Offset">The offset of the key, which the value follows, in the batch's bytes.</param>
-    private record struct Pending(Keyspace Keyspace, RecordHeader Header, BlockAddress Address, int Offset)
+    private record struct Pending(Keyspace Keyspace, RecordHeader Header, BlockAddress Address, int Offset, Place Place)
     {
         public ulong Hash { get; set; }
     }

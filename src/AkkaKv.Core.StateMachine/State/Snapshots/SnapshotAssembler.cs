@@ -9,7 +9,7 @@ namespace AkkaKv.Core.State;
 /// <param name="loadsItems">False to decode the items without storing them, see <see cref="KeyValueState.IsMetadataOnly"/>.</param>
 /// <param name="onItem">Receives each item, except staged ones and those of slots that have moved to another shard.</param>
 /// <param name="digest">If not null, the items are verified instead of being built, and this receives everything that is read.</param>
-internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, StateDigest? digest)
+internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, StateDigest? digest) : ISnapshotBlocks
 {
     private readonly List<SessionImage> _sessions = [];
     private readonly SortedSet<SnapshotBlock> _parts = [];
@@ -21,6 +21,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private OutcomesImage? _outcomes;
     private long _itemsExpected;
     private SnapshotItemReader? _items;
+    private SnapshotItemLoader? _loader;
+    private long _itemsInFiles;
     private int _sessionsExpected;
     private long _resultsExpected;
     private List<(long Sequence, ReadOnlyMemory<byte> Results)> _results = [];
@@ -35,7 +37,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     /// <inheritdoc cref="SnapshotReader.RunPieces"/>
     public PieceRunner? RunPieces { get; set; }
 
-    /// <summary>The format version of the snapshot.</summary>
+    /// <inheritdoc cref="SnapshotReader.DataFiles"/>
+    public DataFileSource? DataFiles { get; set; }
+
     public uint Version { get; set; }
 
     public bool IsComplete { get; private set; }
@@ -45,9 +49,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     public KeyValueState State => _state!;
 
-    /// <summary>Returns the long value that ends a block, of which only the beginning has arrived; null if there is none.</summary>
-    /// <param name="start">The beginning of the payload, whose checksum is not known yet.</param>
-    /// <param name="length">The length of the whole payload.</param>
+    private int LastDatabase => State.Staging.Area is null ? Databases.SystemDatabase : Databases.FirstStaged + Databases.SystemDatabase;
+
     public BlockTail? FindTail(SnapshotBlock kind, ReadOnlySpan<byte> start, int length)
     {
         if (kind == SnapshotBlock.Items) return _items?.FindTail(start, length, keepsBytes: loadsItems || onItem is not null);
@@ -75,14 +78,13 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             : new BlockTail(bytes, loadsItems ? GC.AllocateUninitializedArray<byte>(arrayLength) : null);
     }
 
-    /// <param name="tail">The result of <see cref="FindTail"/>, which continues the payload; null if the payload is complete.</param>
     public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset, BlockTail? tail = null)
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
         if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Features.HasChecksum))
             throw Damaged("the state checksum is missing or out of order");
-        if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.Footer) RestoreSessions();
+        if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.DataFile or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
         {
             case SnapshotBlock.Header: ReadHeader(payload); break;
@@ -95,6 +97,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Results: ReadResults(payload, tail); break;
             case SnapshotBlock.Items: ReadItems(payload, tail); break;
             case SnapshotBlock.Database: ReadDatabase(payload); break;
+            case SnapshotBlock.DataFile: ReadDataFile(payload); break;
             case SnapshotBlock.Footer: ReadFooter(payload); break;
             default: ReadPart(kind, payload); break;
         }
@@ -120,8 +123,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             throw Damaged("the header holds a negative number");
         if (!StoreRegistry.TryDecode(payload, out _registry)) throw Damaged("the store registry is malformed");
         _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
+        _loader = new SnapshotItemLoader(_state, onItem, RunPieces);
         _items = new SnapshotItemReader(
-            Version, index, digest is null ? new SnapshotItemLoader(_state, onItem, RunPieces) : new SnapshotItemVerifier(digest));
+            Version, index, digest is null ? _loader : new SnapshotItemVerifier((database, _, hash) => digest.AddItem(database, hash)));
     }
 
     private void ReadLevel(ReadOnlySpan<byte> payload)
@@ -220,16 +224,27 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     private void ReadItems(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
+        if (_itemsInFiles > 0) throw Damaged("items follow a data file");
         if (_items!.Read(_database, payload, tail) is { } problem) throw Damaged(problem);
         HasKeys |= _database < Databases.SystemDatabase;
     }
 
     private void ReadDatabase(ReadOnlySpan<byte> payload)
     {
-        var last = State.Staging.Area is null ? Databases.SystemDatabase : Databases.FirstStaged + Databases.SystemDatabase;
-        if (_items!.IsInCollection || payload.Length != 1 || payload[0] <= _database || payload[0] > last)
+        if (_items!.IsInCollection || payload.Length != 1 || payload[0] <= _database || payload[0] > LastDatabase)
             throw Damaged("a database is out of order");
         _database = payload[0];
+    }
+
+    private void ReadDataFile(ReadOnlySpan<byte> payload)
+    {
+        if (DataFiles is null) throw Damaged("it is a checkpoint, whose keys are in other files");
+        if (!State.Features.HasCheckpoints || _items!.Count > 0 || _items.IsInCollection) throw Damaged("a data file is out of order");
+        if (!DataFile.TryDecode(payload, out var file) || file.Database > LastDatabase || file.Id.Checkpoint > _position.Index)
+            throw Damaged("the description of a data file is malformed");
+        digest?.AddFile(file);
+        _itemsInFiles += file.LiveCount;
+        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!));
     }
 
     private void ReadFooter(ReadOnlySpan<byte> payload)
@@ -239,7 +254,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         var blocks = payload.TakeInt64();
         if (_items!.IsInCollection) throw Damaged("elements are missing");
         if (_items.Complete() is { } problem) throw Damaged(problem);
-        if (items != _itemsExpected || items != _items.Count) throw Damaged("the number of items does not match");
+        if (items != _itemsExpected || items != _items.Count + _itemsInFiles) throw Damaged("the number of items does not match");
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());
         IsComplete = true;

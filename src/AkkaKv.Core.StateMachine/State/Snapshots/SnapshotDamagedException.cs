@@ -20,7 +20,10 @@ internal sealed class SnapshotDamagedException : Exception
     /// <param name="offset">The offset of the invalid block or field from the start of the snapshot.</param>
     /// <param name="reason">A description of the damage.</param>
     public SnapshotDamagedException(long offset, string reason)
-        : base($"Damaged snapshot: {reason}, at byte {offset}.") => Offset = offset;
+        : base($"Damaged snapshot: {reason}, at byte {offset}.") => (Offset, Reason) = (offset, reason);
+
+    /// <summary>The description of the damage, without its offset.</summary>
+    public string Reason { get => field ?? Message; }
 
     /// <summary>The byte offset of the damage from the start of the snapshot.</summary>
     public long Offset { get; }

@@ -27,12 +27,16 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     private TreeBuilder? _auxiliary;
     private bool _isIncomplete;
 
+    /// <summary>Where the next item is in a data file; the default if it is in the snapshot itself.</summary>
+    public Place Place { get; set; }
+
     private bool Discards => state.IsMetadataOnly && onItem is null;
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         if (TryAddRecord(database, RecordHeader.OfString(key.Length, value, version, expireAt), key, value)) return null;
         if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt)) return KeyOccursTwice;
+        SetPlace(database, key);
         SinkFor(database, key)?.Invoke(database, new StringItem(key, value, version, expireAt));
         return null;
     }
@@ -42,6 +46,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         if (value.Array is not { } array) return null;
         if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, array, version, expireAt, array))
             return KeyOccursTwice;
+        SetPlace(database, key);
         SinkFor(database, key)?.Invoke(database, new StringItem(key.ToArray(), hash: 0, array, array.Length, version, expireAt));
         return null;
     }
@@ -89,6 +94,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         if (!_header.Type.TryRestoreIndex(elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))
             return "a collection is invalid";
         if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(_header, elements, index)) return KeyOccursTwice;
+        SetPlace(_database, _header.Key);
         sink?.Invoke(_database, new CollectionItem(_header.Key, 0, _header.Type.Code, elements, index, _header.Version, _header.ExpireAt));
         return null;
     }
@@ -114,6 +120,14 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         return available - bytes.Length;
     }
 
+    private void SetPlace(int database, ReadOnlySpan<byte> key)
+    {
+        if (Place == default) return;
+        var table = state.OpenForRestore(database).Table;
+        var item = table.Find(key, table.Hash(key), ItemAccess.View)!;
+        table.Files.Move(item.Location.Address, item, Place);
+    }
+
     private TreeBuilder TreeOf(bool isAuxiliary) => isAuxiliary ? _auxiliary ??= new TreeBuilder() : _elements ??= new TreeBuilder();
 
     private bool TryAddRecord(int database, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -121,7 +135,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         if (state.IsMetadataOnly || onItem is not null || !header.Fits) return false;
         var keyspace = state.OpenForRestore(database);
         if (keyspace.Number == Databases.SystemDatabase) return false;
-        _batches.Next.Add(keyspace, header, key, value);
+        _batches.Next.Add(keyspace, header, key, value, Place);
         if (_batches.Next.IsFull) Advance();
         return true;
     }

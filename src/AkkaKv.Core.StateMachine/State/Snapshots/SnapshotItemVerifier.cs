@@ -3,11 +3,14 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
+/// <summary>Receives the <see cref="StateDigest.HashOf(Item)"/> of an item that has been read.</summary>
+internal delegate void ItemHashSink(int database, ReadOnlySpan<byte> key, ulong hash);
+
 /// <summary>
-/// Checks the items of a snapshot by the rules of their types, and adds them to a digest. It runs beside the live state, so it retains only
+/// Checks the items of a snapshot by the rules of their types, and hashes their contents. It runs beside the live state, so it retains only
 /// the elements that auxiliary ones refer to.
 /// </summary>
-internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
+internal sealed class SnapshotItemVerifier(ItemHashSink onItem) : ISnapshotItems
 {
     /// <summary>The references within a collection that needs more memory are not checked. Its digest still is.</summary>
     private const int RetainedBytesMax = 256 * 1024;
@@ -27,7 +30,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
-        digest.AddItem(database, StateDigest.Append(StateDigest.HashOf(ItemType.String, key, version, expireAt), value));
+        onItem(database, key, StateDigest.Append(StateDigest.HashOf(ItemType.String, key, version, expireAt), value));
         return ItemValidator.FindSizeProblem(key.Length, value.Length) is { } problem
             ? ItemValidator.Describe(database, key, problem)
             : null;
@@ -81,7 +84,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 
     public string? EndCollection()
     {
-        digest.AddItem(_database, _hash);
+        onItem(_database, _header.Key, _hash);
 
         // The last collection of a staging area may still lack elements.
         var isValid = _retained is null

@@ -77,7 +77,7 @@ public sealed class StoredStateProperties
 
         Assert.Empty(growing.Except(expiring));
 
-        long ItemBytes() => Enumerable.Range(0, Limits.DatabasesMax).Sum(database => log.State.TableOf(database)?.SnapshotBytes ?? 0);
+        long ItemBytes() => Enumerable.Range(0, Limits.DatabasesMax).Sum(database => log.State.TableOf(database)?.Files.Size.Bytes ?? 0);
     }
 
     /// <summary>Until every server is upgraded, snapshots have the format of the last release.</summary>
@@ -114,8 +114,8 @@ public sealed class StoredStateProperties
         empty.Do("FLUSHALL");
         var written = SnapshotTests.Write(full.State.OpenView()).Length - SnapshotTests.Write(empty.State.OpenView()).Length;
 
-        Assert.Equal(full.State.SnapshotBytes, source.State.SnapshotBytes);
-        Assert.InRange(written, long.MinValue, full.State.SnapshotBytes - empty.State.SnapshotBytes + 1_000);
+        Assert.Equal(full.State.Size.Bytes, source.State.Size.Bytes);
+        Assert.InRange(written, long.MinValue, full.State.Size.Bytes - empty.State.Size.Bytes + 1_000);
     }
 
     /// <summary>Stages a key as a restore or a slot move does. Returns the offset at which the area continues.</summary>

@@ -1,0 +1,132 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Storage;
+using AkkaKv.Storage.Wal;
+
+namespace AkkaKv.Actors;
+
+/// <summary>
+/// Starts the snapshots of a server's own state and their scrubs when they are due, and reports the results. It is part of the
+/// <see cref="KeyValueActor"/>, and runs on its thread.
+/// </summary>
+internal sealed class OwnSnapshots(
+    ReplicaOptions options, SnapshotSchedule schedule, ReplicaStorage storage, LogWriter writer, SnapshotFiles files, IActorRef actor,
+    ILoggingAdapter log)
+{
+    /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
+    private LogIndex? _compactAt;
+
+    /// <summary>A start verifies all files, so the first scrub waits for a whole interval.</summary>
+    private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
+
+    /// <summary>Called between entries, while the state has its items.</summary>
+    public void Consider(Replica replica)
+    {
+        var (state, size) = (replica.State, replica.State.Size);
+        storage.SlowestMember = replica.SlowestMember;
+        writer.SetStateSize(size, state.AppliedIndex);
+        schedule.OnApplied(state.AppliedIndex);
+        if (_scrubAt <= options.Clock.Now)
+            Scrub();
+
+        // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
+        if (replica.IsReceivingSnapshot || storage.Checkpoints.IsBusy)
+            return;
+        if (storage.SnapshotSize is { DataFiles: > 0 } current)
+            schedule.OnCheckpointSize(size, current.OwnBytes);
+        var freesSpace = replica.DiskRoom <= DiskRoom.Short && storage.Checkpoints.CanFreeSpace(state);
+        if (freesSpace || storage.IsSnapshotDamaged)
+            schedule.OnRequested();
+        schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
+        if (schedule.IsDue)
+            Take(replica);
+    }
+
+    /// <summary>Has a snapshot cover an entry, and logs when one does.</summary>
+    public void Compact(LogIndex upTo)
+    {
+        _compactAt = upTo;
+        if (storage.Log.Base.Index < upTo)
+            schedule.OnRequested();
+        ReportCompaction();
+    }
+
+    /// <summary>Called when another snapshot has become current.</summary>
+    public void ReportCompaction()
+    {
+        var covered = storage.Log.Base.Index;
+        if (_compactAt is not { } wanted || covered < wanted)
+            return;
+        _compactAt = null;
+        log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
+    }
+
+    /// <summary>Has a file replaced that a transfer could not read.</summary>
+    public void OnDamage(DamagedDataException damage)
+    {
+        storage.Snapshots.MarkDamaged(damage);
+        Report(damage);
+    }
+
+    private void Take(Replica replica)
+    {
+        schedule.OnStarted();
+        var checkpoint = storage.Checkpoints.Begin(replica.State);
+        if (replica.AwaitsNextSnapshot)
+            log.Warning("Large changes have interrupted the last snapshots, so writes wait until this one is written");
+        files.TakeAsync(checkpoint).PipeTo(
+            actor,
+            success: length => Then(() => OnTaken(checkpoint.Position, length)),
+            failure: failure => failure switch
+            {
+                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => Then(() => OnFailed(failure)),
+                SnapshotDamagedException or DamagedDataException => Then(() => OnUnreadable(failure)),
+                _ => new KeyValueActor.Failed(failure),
+            });
+    }
+
+    private void OnTaken(LogPosition position, long length)
+    {
+        if (options.View.IsSnapshotUnreadable)
+            log.Info("A snapshot has been verified again, so the log before it is no longer kept");
+        options.View.IsSnapshotUnreadable = false;
+        schedule.OnTaken(length);
+        writer.Checkpoint(position);
+    }
+
+    private void OnFailed(Exception failure)
+    {
+        log.Warning("Could not write a snapshot: {0}", failure.Message);
+        schedule.OnFailed();
+    }
+
+    private void OnUnreadable(Exception failure)
+    {
+        log.Error(
+            "A new snapshot did not read back correctly, and was discarded. The previous one and the whole log after it are kept, "
+            + "so the log grows until a snapshot succeeds. {0}", failure.Message);
+        options.View.IsSnapshotUnreadable = true;
+        schedule.OnFailed();
+    }
+
+    private void Scrub()
+    {
+        _scrubAt = Instant.Never;
+        files.ScrubAsync(() => options.View.State).PipeTo(
+            actor, success: found => Then(() => OnScrubbed(found)), failure: failure => new KeyValueActor.Failed(failure));
+    }
+
+    private void OnScrubbed(List<DamagedDataException> found)
+    {
+        _scrubAt = options.Clock.Now + options.ScrubInterval;
+        found.ForEach(Report);
+    }
+
+    private void Report(DamagedDataException damage) =>
+        log.Error("Found {0}. The next snapshot writes its content again from memory. Check the disk", damage.Message);
+
+    private static KeyValueActor.ReplicaCallback Then(Action action) => new(_ => action());
+}

@@ -1,0 +1,87 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>The limits within which a checkpoint cleans data files.</summary>
+/// <param name="FileBytesMax">The size of a full data file.</param>
+/// <param name="CopiedBytesMax">The most live bytes to copy out of intact files.</param>
+/// <param name="IsSpaceLow">True to free disk space even at a high cost in writes.</param>
+internal readonly record struct CleaningLimits(long FileBytesMax, long CopiedBytesMax, bool IsSpaceLow);
+
+/// <summary>
+/// Chooses the data files that a checkpoint replaces. It writes their live keys again from memory, like dirty ones, so cleaning, merging
+/// and repair have no write path of their own.
+/// </summary>
+internal sealed class CleaningPlan
+{
+    /// <summary>A file is cleaned only if its live bytes are at most this many times its dead ones, so cleaning always ends.</summary>
+    public const int CopiedPerFreedMax = 15;
+
+    /// <summary>The dead bytes that stay for each live one. Uniform overwrites then write each value 1.4 times.</summary>
+    private const double DeadPerLiveMax = 0.75;
+
+    /// <summary>A file is small if it has less than a full one divided by this number.</summary>
+    private const int SmallDivisor = 4;
+
+    /// <summary>A table's small files are merged when it has more than this.</summary>
+    private const int SmallFilesMax = 8;
+
+    private readonly Dictionary<FileGroup, bool> _isReplaced = [];
+    private readonly CleaningLimits _limits;
+
+    /// <summary>Makes the plan on the replica's thread, while no checkpoint is being written.</summary>
+    /// <param name="isIntact">Returns false for a file that is damaged or gone.</param>
+    public CleaningPlan(KeyValueState state, CleaningLimits limits, Func<DataFileId, bool> isIntact)
+    {
+        _limits = limits;
+        var tables = state.Tables.Select(static found => found.Table.Files.ListFiles()).ToList();
+        var files = tables.SelectMany(static files => files).ToList();
+        foreach (var file in files.Where(file => file.Count == 0 || !isIntact(file.Id))) Replace(file);
+
+        var deadBytesMax = limits.IsSpaceLow ? 0 : DeadPerLiveMax * state.Size.Bytes;
+        var deadBytes = files.Sum(static file => file.DeadBytes);
+        foreach (var file in files.Where(IsWorthCleaning).OrderBy(static file => (double)file.Bytes / file.ItemBytes))
+            if (deadBytes - FreedBytes > deadBytesMax) ReplaceWithinLimit(file);
+
+        foreach (var table in tables)
+        {
+            var small = table.FindAll(file => !Replaces(file) && IsSmall(file));
+            if (small.Count > SmallFilesMax) small.ForEach(ReplaceWithinLimit);
+        }
+
+        FileCount = files.Count;
+        KeptBytes = files.Where(file => !Replaces(file)).Sum(static file => file.Length);
+    }
+
+    /// <inheritdoc cref="CleaningLimits.FileBytesMax"/>
+    public long FileBytesMax => _limits.FileBytesMax;
+
+    /// <summary>The live bytes of the replaced files.</summary>
+    public long CopiedBytes { get; private set; }
+
+    /// <summary>The dead bytes of the replaced files.</summary>
+    public long FreedBytes { get; private set; }
+
+    /// <summary>The length of the other files.</summary>
+    public long KeptBytes { get; }
+
+    /// <summary>The number of files that the state knows. A flush or a failed checkpoint makes it forget some.</summary>
+    public int FileCount { get; }
+
+    public bool Replaces(FileGroup file) => _isReplaced.ContainsKey(file);
+
+    private static bool IsWorthCleaning(FileGroup file) => file.Bytes <= CopiedPerFreedMax * file.DeadBytes;
+
+    private bool IsSmall(FileGroup file) =>
+        file.ItemBytes < FileBytesMax / SmallDivisor && file.ItemCount < DataFile.CountMax / SmallDivisor;
+
+    private void ReplaceWithinLimit(FileGroup file)
+    {
+        if (CopiedBytes + file.Bytes <= _limits.CopiedBytesMax) Replace(file);
+    }
+
+    private void Replace(FileGroup file)
+    {
+        if (!_isReplaced.TryAdd(file, true)) return;
+        CopiedBytes += file.Bytes;
+        FreedBytes += file.DeadBytes;
+    }
+}

@@ -1,0 +1,85 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>Counts the keys of one table that are in the same data file, or that wait for the same checkpoint.</summary>
+internal class KeyGroup
+{
+    /// <summary>The longest string that is not <see cref="IsLarge"/>. The work of an entry limits how many of these it changes.</summary>
+    private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
+
+    public long Count { get; private set; }
+
+    /// <summary>The sum of the keys' <see cref="Item.SnapshotBytes"/>.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that is in large values.</summary>
+    public long LargeBytes { get; private set; }
+
+    /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
+    public static bool IsLarge(Item item) =>
+        item.Location.Address.IsObject && (item.Type != ItemType.String || item.SnapshotBytes > OrdinaryStringBytesMax);
+
+    /// <summary>Adds a key if the sign is +1, and removes it if it is -1.</summary>
+    /// <param name="entry">See <see cref="Place.Entry"/>.</param>
+    public virtual void Change(Item item, int entry, int sign)
+    {
+        var bytes = sign * item.SnapshotBytes;
+        Count += sign;
+        Bytes += bytes;
+        if (IsLarge(item)) LargeBytes += bytes;
+    }
+
+    public void AddAll(KeyGroup other)
+    {
+        Count += other.Count;
+        Bytes += other.Bytes;
+        LargeBytes += other.LargeBytes;
+    }
+}
+
+/// <summary>The keys whose current versions are in one data file. The file's other items are dead.</summary>
+/// <param name="number">See <see cref="Place.Group"/>.</param>
+internal sealed class FileGroup(ushort number) : KeyGroup
+{
+    private byte[] _live = [];
+
+    public ushort Number => number;
+
+    public DataFileId Id { get; set; }
+
+    public long Length { get; set; }
+
+    /// <inheritdoc cref="DataFile.Count"/>
+    public int ItemCount { get; set; }
+
+    /// <inheritdoc cref="DataFile.ItemBytes"/>
+    public long ItemBytes { get; set; }
+
+    public long DeadBytes => Count == ItemCount ? 0 : ItemBytes - Bytes;
+
+    public bool IsLive(int entry) => entry / 8 < _live.Length && (_live[entry / 8] & (1 << (entry % 8))) != 0;
+
+    public override void Change(Item item, int entry, int sign)
+    {
+        Invariant.Holds(IsLive(entry) == sign < 0);
+        base.Change(item, entry, sign);
+        if (entry / 8 >= _live.Length) Array.Resize(ref _live, Math.Min(DataFile.CountMax / 8, 2 * ((entry / 8) + 1)));
+        _live[entry / 8] ^= (byte)(1 << (entry % 8));
+    }
+
+    /// <summary>Describes the file with the items that are live now.</summary>
+    public DataFile Describe(int database)
+    {
+        var live = new byte[DataFile.BitmapBytesOf(ItemCount)];
+        _live.AsSpan(0, Math.Min(_live.Length, live.Length)).CopyTo(live);
+        return new DataFile(database, Id, Length, ItemCount, ItemBytes, live);
+    }
+
+    /// <summary>Describes the file for the checkpoint that has written it, in which all of its items are live.</summary>
+    public DataFile DescribeAsNew(int database)
+    {
+        var file = Describe(database);
+        Array.Fill(file.Live, byte.MaxValue);
+        file.Live[^1] >>= (8 * file.Live.Length) - ItemCount;
+        return file;
+    }
+}

@@ -1,0 +1,54 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>Passes the live items of one data file to a loader, each with its <see cref="Place"/>, and skips the dead ones.</summary>
+internal sealed class LiveItemLoader : ISnapshotItems
+{
+    private readonly DataFile _file;
+    private readonly FileGroup _group;
+    private readonly SnapshotItemLoader _loader;
+    private int _nextEntry;
+    private bool _isLive;
+
+    public LiveItemLoader(DataFile file, KeyTable table, SnapshotItemLoader loader)
+    {
+        (_file, _loader, _group) = (file, loader, table.Files.AddFile());
+        (_group.Id, _group.Length, _group.ItemCount, _group.ItemBytes) = (file.Id, file.Length, file.Count, file.ItemBytes);
+    }
+
+    public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
+        MoveNext() ? _loader.AddString(database, key, value, version, expireAt) : null;
+
+    public string? AddLongString(int database, ReadOnlySpan<byte> key, BlockTail value, LogIndex version, long expireAt) =>
+        MoveNext() ? _loader.AddLongString(database, key, value, version, expireAt) : null;
+
+    /// <summary>Every collection is offered here before its parts arrive.</summary>
+    public int TryAddCollection(int database, ReadOnlySpan<byte> key, in CollectionHeader header, ReadOnlySpan<byte> rest)
+    {
+        if (MoveNext()) return _loader.TryAddCollection(database, key, header, rest);
+        var available = rest.Length;
+        for (var left = (long)header.Elements + header.AuxiliaryCount; left > 0; left--)
+            if (!Page.TryTake(ref rest, out _, out _)) return 0;
+        return available - rest.Length;
+    }
+
+    public void BeginCollection(int database, in CollectionHeader header)
+    {
+        if (_isLive) _loader.BeginCollection(database, header);
+    }
+
+    public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary) =>
+        _isLive ? _loader.AddElement(key, value, isAuxiliary) : null;
+
+    public string? AddLongElement(BlockTail element, bool isAuxiliary) => _isLive ? _loader.AddLongElement(element, isAuxiliary) : null;
+
+    public string? EndCollection() => _isLive ? _loader.EndCollection() : null;
+
+    /// <summary>Begins the next item, and returns true if it is live.</summary>
+    private bool MoveNext()
+    {
+        _loader.Place = new Place(_group.Number, (ushort)_nextEntry);
+        return _isLive = _file.IsLive(_nextEntry++);
+    }
+}

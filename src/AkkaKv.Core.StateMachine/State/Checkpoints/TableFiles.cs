@@ -1,0 +1,183 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Knows for each key of one <see cref="KeyTable"/> which data file has its current version (rule R37). Every key is in exactly one
+/// <see cref="KeyGroup"/>: that of a file, the dirty keys, or one that a <see cref="TableCapture"/> is moving into new files. A write moves
+/// its key to the dirty ones. This is local state, on which no reply depends.
+/// </summary>
+/// <remarks>
+/// The writer and a capture's reader both change places, under <see cref="Gate"/>. The writer takes a key out of its group before it
+/// changes or frees the block, so whoever holds the lock may read any block that is in a captured group.
+/// </remarks>
+internal sealed class TableFiles
+{
+    /// <summary>The dirty keys have the numbers 1 and 2 by turns, so that a capture takes them over in constant time.</summary>
+    private const int FirstFileNumber = 3;
+
+    /// <summary>The groups by their numbers. A group that has absorbed others also has their numbers.</summary>
+    private readonly List<KeyGroup?> _groups = [null, null, null];
+
+    private readonly KeyGroup _all = new();
+    private KeyGroup _dirty = new();
+    private TableCapture? _capture;
+
+    public TableFiles() => _groups[Dirty.Group] = _dirty;
+
+    public Lock Gate { get; } = new();
+
+    public PlaceMap Places { get; } = new();
+
+    /// <summary>The place of a key that has changed since the last capture began.</summary>
+    public Place Dirty { get; private set; } = new(1);
+
+    public StateSize Size => new(_all.Bytes, _dirty.Bytes, _all.LargeBytes, _dirty.LargeBytes);
+
+    /// <summary>Returns the groups that have a file. For any thread.</summary>
+    public List<FileGroup> ListFiles()
+    {
+        lock (Gate) return [.. _groups.OfType<FileGroup>()];
+    }
+
+    /// <summary>Returns true if an item of a file is the current version of its key. For any thread.</summary>
+    public bool IsCurrent(FileGroup file, int entry)
+    {
+        lock (Gate) return _groups[file.Number] == file && file.IsLive(entry);
+    }
+
+    /* The writer. */
+
+    /// <summary>Called before a key changes. The items are the same if it changes in place, and null where the key is absent.</summary>
+    public void OnChanging(Item? old, Item? item)
+    {
+        var (address, capture) = (item?.Location.Address ?? default, (TableCapture?)null);
+        lock (Gate)
+        {
+            if (old is not null)
+            {
+                if (_capture?.TryPreserve(old.Hash, old.Location.Address, address) == true) capture = _capture;
+                Leave(old.Location.Address, old);
+                _all.Change(old, 0, -1);
+            }
+
+            if (item is not null)
+            {
+                Enter(address, item, Dirty);
+                _all.Change(item, 0, +1);
+            }
+        }
+
+        capture?.OnPreserved(old!);
+    }
+
+    /// <summary>Follows a record that has been copied to another block.</summary>
+    public void OnMoved(SlabHeap heap, ulong hash, BlockAddress original, BlockAddress copy)
+    {
+        lock (Gate)
+        {
+            if (_capture?.Contains(original) != true)
+            {
+                // A dirty key must not take a number with it that EndCapture is about to free.
+                Places[copy] = GroupAt(original) == _dirty ? Dirty : Places[original];
+                Places[original] = default;
+                return;
+            }
+        }
+
+        // The capture may have passed the new block already.
+        OnChanging(heap.Read(original, hash), heap.Read(copy, hash));
+    }
+
+    /// <inheritdoc cref="PlaceMap.Trim"/>
+    public void Trim(int sizeClass, int count)
+    {
+        lock (Gate) Places.Trim(sizeClass, count);
+    }
+
+    /* For a caller that holds the lock, or that loads the table. */
+
+    public KeyGroup? GroupAt(BlockAddress address) => _groups[Places[address].Group];
+
+    /// <summary>Adds the group of a new file. If no number is left, the group gets 0, and the file's keys stay dirty.</summary>
+    public FileGroup AddFile()
+    {
+        var number = _groups.IndexOf(null, FirstFileNumber) is >= 0 and var free ? free : _groups.Count;
+        if (number > ushort.MaxValue) return new FileGroup(0);
+        if (number == _groups.Count) _groups.Add(null);
+        var file = new FileGroup((ushort)number);
+        _groups[number] = file;
+        return file;
+    }
+
+    /// <summary>Records where a key has been written. With the group 0, the key becomes dirty.</summary>
+    public void Move(BlockAddress address, Item item, Place place)
+    {
+        Leave(address, item);
+        Enter(address, item, place.Group == 0 ? Dirty : place);
+    }
+
+    /// <summary>Hands the dirty keys over to a capture, and returns their group.</summary>
+    public KeyGroup BeginCapture(TableCapture capture)
+    {
+        Invariant.Holds(_capture is null);
+        var captured = _dirty;
+        (_capture, Dirty) = (capture, new Place((ushort)(FirstFileNumber - Dirty.Group)));
+        _groups[Dirty.Group] = _dirty = new KeyGroup();
+        return captured;
+    }
+
+    /// <summary>Moves the keys of a file into a captured group, and forgets the file.</summary>
+    public void Dissolve(FileGroup file, KeyGroup into)
+    {
+        into.AddAll(file);
+        _groups[file.Number] = into;
+    }
+
+    /// <summary>Says for each group number whether it belongs to one of these groups.</summary>
+    public bool[] NumbersOf(params KeyGroup[] groups) => [.. _groups.Select(group => Array.IndexOf(groups, group) >= 0)];
+
+    /* The owner of a capture. */
+
+    /// <summary>Ends the capture, and forgets some groups. The keys that they still have become dirty.</summary>
+    public void EndCapture(KeyGroup[] obsolete)
+    {
+        bool[] numbers;
+        lock (Gate)
+        {
+            numbers = NumbersOf(obsolete);
+            foreach (var group in obsolete) _dirty.AddAll(group);
+            Assign(numbers, _dirty);
+        }
+
+        foreach (var address in obsolete.Any(static group => group.Count > 0) ? Places.Search(numbers) : [])
+        {
+            lock (Gate)
+                if (GroupAt(address) == _dirty) Places[address] = Dirty;
+        }
+
+        lock (Gate)
+        {
+            Assign(numbers, null);
+            _capture = null;
+        }
+    }
+
+    private void Assign(bool[] numbers, KeyGroup? group)
+    {
+        for (var number = 0; number < numbers.Length; number++)
+            if (numbers[number]) _groups[number] = group;
+    }
+
+    private void Enter(BlockAddress address, Item item, Place place)
+    {
+        Places[address] = place;
+        _groups[place.Group]!.Change(item, place.Entry, +1);
+    }
+
+    private void Leave(BlockAddress address, Item item)
+    {
+        var place = Places[address];
+        Invariant.Holds(place != default);
+        _groups[place.Group]!.Change(item, place.Entry, -1);
+        Places[address] = default;
+    }
+}

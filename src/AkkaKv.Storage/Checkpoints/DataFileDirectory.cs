@@ -1,0 +1,136 @@
+using AkkaKv.Core.State;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Storage.Checkpoints;
+
+/// <summary>
+/// Decides when data files are deleted: a file stays for as long as a <see cref="DataFileHold"/> has it. Each manifest on disk has a hold,
+/// and so has whoever reads or writes one. Thread-safe.
+/// </summary>
+internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve)
+{
+    /// <summary>Keeps a deletion from hitting a new file of the same name. Unlike <see cref="_lock"/>, it is held during I/O.</summary>
+    private readonly Lock _namesLock = new();
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<DataFileId, int> _holds = [];
+    private readonly HashSet<DataFileId> _damaged = [];
+    private long _temporaries;
+
+    public IFileSystem Files => files;
+
+    public DiskReserve Reserve => reserve;
+
+    /// <summary>Registers the files that a start finds.</summary>
+    public void AddExisting()
+    {
+        foreach (var name in files.List())
+        {
+            if (!FileNames.IsDataFile(name, out var id)) continue;
+            lock (_lock) _holds.TryAdd(id, 0);
+        }
+    }
+
+    /// <summary>
+    /// Creates a file under a name that this run has not used. The directory is not synced for each file, so after a power failure the
+    /// rename of a reused name could have hit an earlier file.
+    /// </summary>
+    public IFile CreateTemporary() => files.Create(FileNames.NewDataFile(Interlocked.Increment(ref _temporaries)));
+
+    /// <summary>Gives a verified file its name, which is durable after the next sync of the directory.</summary>
+    public void Publish(string temporary, DataFileId id, DataFileHold hold)
+    {
+        lock (_namesLock)
+        {
+            reserve.RunWithReserve(() => files.Rename(temporary, FileNames.DataFile(id)));
+            lock (_lock)
+            {
+                _damaged.Remove(id);
+                _holds.TryAdd(id, 0);
+            }
+
+            hold.TryAdd(id);
+        }
+    }
+
+    /// <summary>Keeps later checkpoints from referring to a file.</summary>
+    public void MarkDamaged(DataFileId id)
+    {
+        lock (_lock)
+            if (_holds.ContainsKey(id)) _damaged.Add(id);
+    }
+
+    public bool Contains(DataFileId id)
+    {
+        lock (_lock) return _holds.ContainsKey(id);
+    }
+
+    public bool IsDamaged(DataFileId id)
+    {
+        lock (_lock) return _damaged.Contains(id);
+    }
+
+    public bool IsAnyDamaged(DataFileHold hold)
+    {
+        lock (_lock) return _damaged.Count > 0 && _damaged.Overlaps(hold.Ids);
+    }
+
+    /// <summary>Deletes the files that nothing holds. Those that a crash brings back are deleted by the next start.</summary>
+    public void DeleteUnused()
+    {
+        List<DataFileId> unused;
+        lock (_lock) unused = [.. _holds.Where(static file => file.Value == 0).Select(static file => file.Key)];
+        foreach (var id in unused)
+        {
+            lock (_namesLock)
+                if (TryForget(id)) files.DeleteIfPresent(FileNames.DataFile(id));
+        }
+    }
+
+    internal bool TryRetain(DataFileId id)
+    {
+        lock (_lock)
+        {
+            if (!_holds.TryGetValue(id, out var count)) return false;
+            _holds[id] = count + 1;
+            return true;
+        }
+    }
+
+    internal void Release(DataFileId id)
+    {
+        lock (_lock) _holds[id]--;
+    }
+
+    private bool TryForget(DataFileId id)
+    {
+        lock (_lock)
+        {
+            if (_holds.GetValueOrDefault(id) > 0) return false;
+            _damaged.Remove(id);
+            return _holds.Remove(id);
+        }
+    }
+}
+
+/// <summary>Keeps data files on disk until it is disposed. It does no I/O, and is not thread-safe.</summary>
+internal sealed class DataFileHold(DataFileDirectory directory) : IDisposable
+{
+    private readonly List<DataFileId> _ids = [];
+
+    public IReadOnlyList<DataFileId> Ids => _ids;
+
+    /// <returns>False if the file has been deleted.</returns>
+    public bool TryAdd(DataFileId id)
+    {
+        if (!directory.TryRetain(id)) return false;
+        _ids.Add(id);
+        return true;
+    }
+
+    public void Dispose()
+    {
+        foreach (var id in _ids) directory.Release(id);
+        _ids.Clear();
+    }
+}

@@ -1,0 +1,83 @@
+using System.Buffers;
+using System.IO.Hashing;
+using AkkaKv.Core.State;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Storage.Checkpoints;
+
+/// <summary>
+/// Writes the new data files of one checkpoint, one after another. Each gets its name only after it has been synced and read back from the
+/// disk, and is then held until this is disposed. Not thread-safe.
+/// </summary>
+/// <param name="onChunk">Called after each chunk that was written or read back. It may pause or cancel the work.</param>
+internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk) : IBufferWriter<byte>, IDisposable
+{
+    private readonly DataFileHold _hold = new(directory);
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly XxHash3 _hash = new();
+    private IFile? _file;
+    private long _totalBytes;
+
+    /// <summary>The length of the current file.</summary>
+    public long Length { get; private set; }
+
+    /// <summary>The hash of the current file.</summary>
+    public ulong Hash => _hash.GetCurrentHashAsUInt64();
+
+    /// <summary>The bytes that all files take on disk so far. For any thread.</summary>
+    public long TotalBytes => Volatile.Read(ref _totalBytes);
+
+    public Memory<byte> GetMemory(int sizeHint = 0) => _buffer.GetMemory(sizeHint);
+
+    public Span<byte> GetSpan(int sizeHint = 0) => _buffer.GetSpan(sizeHint);
+
+    public void Advance(int count)
+    {
+        _buffer.Advance(count);
+        _hash.Append(_buffer.WrittenSpan[^count..]);
+        Length += count;
+        if (_buffer.WrittenCount >= IoThrottle.ChunkBytes) Flush();
+    }
+
+    /// <summary>Completes the current file. Further bytes begin the next one.</summary>
+    /// <param name="digest">The <see cref="DataFileEncoder.Digest"/>; null for a file that another server has verified.</param>
+    /// <exception cref="DamagedDataException">The file does not read back.</exception>
+    public void Complete(DataFile file, ulong? digest)
+    {
+        if (_buffer.WrittenCount > 0) Flush();
+        var temporary = _file!.Name;
+        _file.Dispose();
+        var decoder = digest is null ? null : new DataFileDecoder(file);
+        using (var reader = new DataFileReader(directory.Files, file, temporary))
+        {
+            reader.DropCache();
+            reader.ReadAll(decoder, _ => onChunk());
+        }
+
+        if (decoder?.Digest != digest)
+            throw new DamagedDataException(directory.Files.PathOf(temporary), 0, "the data file differs from the keys in memory");
+        directory.Publish(temporary, file.Id, _hold);
+        (_file, Length) = (null, 0);
+        _hash.Reset();
+    }
+
+    public void Dispose()
+    {
+        _hold.Dispose();
+        if (_file is not { } file) return;
+        _file = null;
+        file.Dispose();
+        directory.Files.DeleteIfPresent(file.Name);
+    }
+
+    /// <summary>Syncs each chunk, so that the log's fdatasync never has to wait for a whole file.</summary>
+    private void Flush()
+    {
+        if (_file is null) directory.Reserve.RunWithReserve(() => _file = directory.CreateTemporary());
+        directory.Reserve.Write(_file!, Length - _buffer.WrittenCount, _buffer.WrittenSpan);
+        Volatile.Write(ref _totalBytes, _totalBytes + _buffer.WrittenCount);
+        _buffer.ResetWrittenCount();
+        _file!.Sync();
+        onChunk();
+    }
+}

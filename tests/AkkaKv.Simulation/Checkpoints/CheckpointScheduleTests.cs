@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+
+namespace AkkaKv.Simulation.Checkpoints;
+
+/// <summary>Tests that checkpoints, cleaning, imports and repairs keep every key under crashes and concurrent writes (rule R37).</summary>
+public sealed class CheckpointScheduleTests
+{
+    private const int Rounds = 60;
+    private const int Seeds = 15;
+
+    public static TheoryData<string> Mutants => [.. CheckpointMutant.All.Select(static mutant => mutant.Name)];
+
+    [Fact]
+    public void Every_start_loads_the_state_of_its_checkpoint()
+    {
+        var events = new SortedSet<string>();
+        for (var seed = 1; seed <= LongRun.Count(Seeds, 600); seed++)
+        {
+            var schedule = new CheckpointSchedule(seed);
+
+            var failure = Record.Exception(() => schedule.Run(Rounds));
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            events.UnionWith(schedule.Events);
+        }
+
+        string[] work = ["checkpoint", "second checkpoint", "import"];
+        Assert.Empty(work.SelectMany(static name => (string[])[name, $"crash in {name}", $"full disk in {name}", "repair"]).Except(events));
+    }
+
+    [Theory]
+    [MemberData(nameof(Mutants))]
+    public void Mutant_is_caught_by_one_of_these_schedules(string name)
+    {
+        var mutant = CheckpointMutant.All.Single(mutant => mutant.Name == name);
+        var others = new List<string>();
+        for (var seed = 1; seed <= Seeds; seed++)
+        {
+            if (Record.Exception(() => new CheckpointSchedule(seed, mutant).Run(Rounds)) is not { } failure) continue;
+            if (Regex.IsMatch(failure.Message, mutant.Violation)) return;
+            others.Add(failure.Message);
+        }
+
+        Assert.Fail($"No schedule reports '{mutant.Violation}', but: {string.Join('\n', others.Take(5))}");
+    }
+}
