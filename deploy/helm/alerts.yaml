@@ -145,6 +145,12 @@ groups:
         annotations:
           summary: AkkaKv at {{ $labels.instance }} holds or held data that differs from the majority's
           description: Test the machine's memory. See "Diverged data" in docs/troubleshoot.md.
+      - alert: AkkaKvDamagedFiles
+        expr: increase(akkakv_damaged_files_total[1d]) > 0 or akkakv_snapshot_damaged == 1
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv at {{ $labels.instance }} has found damaged files on its disk
+          description: Check the disk. Do not restart while akkakv_snapshot_damaged is 1. See "Scrub" in docs/troubleshoot.md.
       - alert: AkkaKvDiskFull
         expr: akkakv_disk_full == 1
         for: 1m

@@ -16,6 +16,8 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private readonly NoReplica _noReplica = new(self);
     private volatile Replica? _replica;
     private volatile LogWriter? _writer;
+    private volatile StorageMeter? _storage;
+    private volatile StorageStatus _history = StorageStatus.None;
     private volatile ReplicationThread? _thread;
     private volatile bool _isDraining;
     private volatile bool _isSnapshotUnreadable;
@@ -64,10 +66,25 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         set => _isSnapshotUnreadable = value;
     }
 
+    /// <summary>The results of checkpoints and scrubs, which outlive a replica. Only the replica's thread sets them.</summary>
+    internal StorageStatus History
+    {
+        get => _history;
+        set => _history = value;
+    }
+
     private IReplicaView Current => (IReplicaView?)_replica ?? _noReplica;
 
     /// <summary>The log writer's counters; null while there is no replica.</summary>
     public LogWriterCounters? DiskCounters => _writer?.Counters;
+
+    /// <inheritdoc/>
+    StorageStatus IReplicaView.ReadStorage()
+    {
+        var (loaded, length) = (OutOfMemory.Loading.LoadedBytes, OutOfMemory.Loading.Length);
+        var status = _history with { Load = (Math.Min(loaded, length), length) };
+        return _replica is { } replica && _storage is { } storage ? storage.Measure(status, replica.State) : status;
+    }
 
     /// <summary>
     /// Marks the server as not ready because it is draining its clients. The replica continues to serve its peers. The mark is cleared when
@@ -84,10 +101,11 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <inheritdoc cref="OutOfMemoryReport.Write"/>
     internal ReadOnlySpan<byte> DescribeOutOfMemory() => OutOfMemory.Write(_replica?.State);
 
-    internal void Set(Replica replica, LogWriter writer)
+    internal void Set(Replica replica, LogWriter writer, StorageMeter storage)
     {
         _isDraining = false;
         _writer = writer;
+        _storage = storage;
         _replica = replica;
     }
 
@@ -95,6 +113,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     {
         _replica = null;
         _writer = null;
+        _storage = null;
     }
 
     private sealed class NoReplica(ReplicaId self) : IReplicaView, ILocalReads

@@ -192,8 +192,11 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     }
 
     /// <summary>Returns the server's current statistics.</summary>
-    public Moment ReadStatistics() =>
-        new(View.Status, View.State, View.DiskCounters ?? default, Gateway) { Stall = Liveness.LongestStall(View, Gateway) };
+    public Moment ReadStatistics() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway)
+    {
+        Stall = Liveness.LongestStall(View, Gateway),
+        Storage = ((IReplicaView)View).ReadStorage(),
+    };
 
     /// <summary>The former name of <see cref="ReadStatistics"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]

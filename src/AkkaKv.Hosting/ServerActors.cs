@@ -101,6 +101,7 @@ internal sealed class ServerActors
             Certificate = store.PeerCertificate,
             Storage = store.OpenFor(system),
             SnapshotAfter = options.SnapshotAfter,
+            ScrubInterval = options.ScrubInterval,
             Clock = new BootClock(),
             View = store.View,
             OnFatal = reason => store.Fail(system, reason),

@@ -4,6 +4,8 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
@@ -16,6 +18,9 @@ internal sealed class OwnSnapshots(
     ReplicaOptions options, SnapshotSchedule schedule, ReplicaStorage storage, LogWriter writer, SnapshotFiles files, IActorRef actor,
     ILoggingAdapter log)
 {
+    /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
+    private readonly HashSet<string> _damaged = [];
+
     /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
     private LogIndex? _compactAt;
 
@@ -74,12 +79,13 @@ internal sealed class OwnSnapshots(
     private void Take(Replica replica)
     {
         schedule.OnStarted();
+        var started = options.Clock.Now;
         var checkpoint = storage.Checkpoints.Begin(replica.State);
         if (replica.AwaitsNextSnapshot)
             log.Warning("Large changes have interrupted the last snapshots, so writes wait until this one is written");
         files.TakeAsync(checkpoint).PipeTo(
             actor,
-            success: length => Then(() => OnTaken(checkpoint.Position, length)),
+            success: length => Then(() => OnTaken(checkpoint, length, started)),
             failure: failure => failure switch
             {
                 StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => Then(() => OnFailed(failure)),
@@ -88,13 +94,22 @@ internal sealed class OwnSnapshots(
             });
     }
 
-    private void OnTaken(LogPosition position, long length)
+    private void OnTaken(Checkpoint checkpoint, long length, Instant started)
     {
         if (options.View.IsSnapshotUnreadable)
             log.Info("A snapshot has been verified again, so the log before it is no longer kept");
         options.View.IsSnapshotUnreadable = false;
         schedule.OnTaken(length);
-        writer.Checkpoint(position);
+        writer.Checkpoint(checkpoint.Position);
+        _damaged.Clear();
+        var (history, written) = (options.View.History, length - checkpoint.KeptBytes);
+        options.View.History = history with
+        {
+            CheckpointTime = options.View.UnixMicroseconds / 1000,
+            CheckpointDuration = options.Clock.Now - started,
+            CheckpointBytes = written,
+            WrittenBytes = history.WrittenBytes + written,
+        };
     }
 
     private void OnFailed(Exception failure)
@@ -123,10 +138,18 @@ internal sealed class OwnSnapshots(
     {
         _scrubAt = options.Clock.Now + options.ScrubInterval;
         found.ForEach(Report);
+
+        // A damaged manifest ends the pass before its data files are read.
+        if (!found.Exists(static damage => FileNames.IsSnapshot(Path.GetFileName(damage.File), out _)))
+            options.View.History = options.View.History with { ScrubTime = options.View.UnixMicroseconds / 1000 };
     }
 
-    private void Report(DamagedDataException damage) =>
+    private void Report(DamagedDataException damage)
+    {
         log.Error("Found {0}. The next snapshot writes its content again from memory. Check the disk", damage.Message);
+        if (_damaged.Add(damage.File))
+            options.View.History = options.View.History with { DamagedFiles = options.View.History.DamagedFiles + 1 };
+    }
 
     private static KeyValueActor.ReplicaCallback Then(Action action) => new(_ => action());
 }

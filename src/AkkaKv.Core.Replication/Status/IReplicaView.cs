@@ -16,6 +16,9 @@ internal interface IReplicaView
     /// <summary>The longest current step of the threads that drive the replica. Only a host with threads has one.</summary>
     Stall Stall => default;
 
+    /// <summary>The figures of the host's files. Each call measures them, without I/O.</summary>
+    StorageStatus ReadStorage() => StorageStatus.None;
+
     /// <summary>
     /// The cluster time by which keys expire (rule R14). It is the same on all servers except for message latency. Its error hardly ever
     /// exceeds that of the majority's clocks, and it never depends on the local clock alone.

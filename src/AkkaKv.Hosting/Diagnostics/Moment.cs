@@ -14,4 +14,6 @@ public sealed record Moment(ReplicaStatus Status, KeyValueState State, LogWriter
 {
     /// <summary>The longest current step of the server's threads.</summary>
     internal Stall Stall { get; init; }
+
+    internal StorageStatus Storage { get; init; } = StorageStatus.None;
 }

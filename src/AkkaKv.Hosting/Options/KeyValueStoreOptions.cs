@@ -179,6 +179,9 @@ public sealed record KeyValueStoreOptions
     /// <summary>Bytes of log after which a snapshot is written.</summary>
     public long SnapshotAfter { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>The pause between two scrubs, which read the snapshot from the disk and replace damaged files.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(24);
+
     /// <summary>The size of one log file, in bytes.</summary>
     public int LogSegmentSize { get; init; } = 64 * 1024 * 1024;
 

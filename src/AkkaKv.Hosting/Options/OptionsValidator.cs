@@ -63,6 +63,7 @@ internal static class OptionsValidator
         if (options.MaxCommandMemory != 0)
             RequireInRange(options.MaxCommandMemory, CommandMemoryMin, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");
         RequireInRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
+        RequireDurationInRange(options.ScrubInterval, TimeSpan.FromSeconds(1), TimeSpan.FromDays(365), "scrub-interval");
         RequireInRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
         RequireInRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");
         _ = InitialUsers.Read(options);

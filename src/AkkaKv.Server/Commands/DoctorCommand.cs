@@ -67,7 +67,7 @@ internal static class DoctorCommand
         .Concat(cluster.Sick
             .Where(static sick => !sick.Is(PeerCondition.Unreachable) && !sick.Member.IsInTransition)
             .Where(sick => !cluster.Servers.Any(report => report.Id == sick.Member.Id)).Select(static sick => sick.Finding))
-        .Concat(MemberChecks.Run(cluster))
+        .Concat(MemberChecks.Run(cluster)).Concat(StorageChecks.Run(cluster))
         .Append(cluster.StandbyLeader).Append(cluster.Count == 0 ? null : Finding.Of(cluster.Condition)).OfType<Finding>();
 
     public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => deployment.Shards

@@ -69,7 +69,7 @@ internal static partial class MachineChecks
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
-        return free < FreeBytesMin ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 400 MB.")
+        return free < FreeBytesMin ? new(Severity.Problem, text, "Give a server four times the size of its data, plus 400 MB.")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")

@@ -52,8 +52,8 @@ internal static class StatusCommand
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
             .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader)
-                .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).Append(Finding.Of(condition))
-                .OfType<Finding>().Select(Format));
+                .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).Concat(StorageChecks.Run(cluster))
+                .Append(Finding.Of(condition)).OfType<Finding>().Select(Format));
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         var summary = condition.Kind switch
         {

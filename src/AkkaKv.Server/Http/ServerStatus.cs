@@ -48,6 +48,7 @@ internal static class ServerStatus
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
             ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
+            ["storage"] = Describe(statistics.Storage, status.Snapshot),
             ["clients"] = statistics.Gateway.Clients,
             ["commands"] = statistics.Gateway.Commands,
             ["syncs"] = statistics.Disk.Syncs,
@@ -61,6 +62,29 @@ internal static class ServerStatus
 
     private static JsonObject Describe(ServerProblem problem) =>
         new() { ["server"] = problem.Server, ["condition"] = problem.Condition, ["cause"] = problem.Cause, ["advice"] = problem.Advice };
+
+    private static JsonObject Describe(StorageStatus storage, LogIndex snapshot) => new()
+    {
+        ["checkpoint"] = new JsonObject
+        {
+            ["index"] = snapshot.Value,
+            ["time"] = storage.CheckpointTime,
+            ["duration"] = storage.CheckpointDuration.TotalSeconds,
+            ["written"] = storage.CheckpointBytes,
+            ["totalWritten"] = storage.WrittenBytes,
+        },
+        ["files"] = new JsonObject { ["count"] = storage.DataFiles, ["size"] = storage.DataFileBytes, ["dead"] = storage.DeadBytes },
+        ["dirty"] = storage.DirtyBytes,
+        ["reserve"] = storage.ReserveBytes,
+        ["scrubTime"] = storage.ScrubTime,
+        ["damagedFiles"] = storage.DamagedFiles,
+        ["isDamaged"] = storage.IsDamaged,
+        ["load"] = Describe(storage.Load),
+        ["replay"] = Describe(storage.Replay),
+    };
+
+    private static JsonObject? Describe((long Done, long Total) progress) =>
+        progress.Total == 0 ? null : new() { ["done"] = progress.Done, ["total"] = progress.Total };
 
     private static JsonObject DescribeDisk(string directory, bool isFull)
     {

@@ -20,6 +20,7 @@ public sealed class SettingsReaderTests
         Assert.False(settings.CountReceived);
         Assert.Equal(64 * 1024, settings.MaxKeySize);
         Assert.Equal(512 * 1024 * 1024, settings.MaxValueSize);
+        Assert.Equal(TimeSpan.FromHours(24), settings.ScrubInterval);
     }
 
     [Fact]
@@ -45,6 +46,7 @@ public sealed class SettingsReaderTests
                 max-clients = 7
                 data-directory = elsewhere
                 client-idle-timeout = 5m
+                scrub-interval = 7d
                 """), "test");
 
         Assert.Equal(TimeSpan.FromSeconds(2), settings.Lease);
@@ -53,6 +55,7 @@ public sealed class SettingsReaderTests
         Assert.Equal(7, settings.MaxClients);
         Assert.Equal("elsewhere", settings.DataDirectory);
         Assert.Equal(TimeSpan.FromMinutes(5), settings.ClientIdleTimeout);
+        Assert.Equal(TimeSpan.FromDays(7), settings.ScrubInterval);
     }
 
     [Theory]
@@ -95,6 +98,8 @@ public sealed class SettingsReaderTests
     [InlineData("log-segment-size = 32000001", "akkakv.log-segment-size")]
     [InlineData("data-directory = \"\"", "akkakv.data-directory")]
     [InlineData("snapshot-after = 1", "akkakv.snapshot-after")]
+    [InlineData("scrub-interval = 999ms", "akkakv.scrub-interval")]
+    [InlineData("scrub-interval = 366d", "akkakv.scrub-interval")]
     [InlineData("tls = on", "akkakv.tls")]
     [InlineData("tls { certificate = a }", "akkakv.tls.certificate")]
     [InlineData("tls.clients = on", "akkakv.tls.certificate-file")]

@@ -101,6 +101,33 @@ public sealed class ClusterReportTests
             static finding => finding.Severity == Severity.Problem && finding.Message.Contains("snapshot", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:399", "a snapshot from another server takes up to 900")]
+    [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:400", null)]
+    [InlineData("disk_reserve_bytes:0", null)]
+    [InlineData("snapshot_damaged:1", "a file of its snapshot is damaged")]
+    public async Task Disk_that_would_fail_a_transfer_or_a_restart_is_only_a_warning(string fields, string? warning)
+    {
+        SetReplies("a", Info(1) + "data_files_bytes:600\n" + fields);
+        SetReplies("b", Info(2) + "data_files_bytes:900");
+        SetReplies("c", Info(3));
+
+        var cluster = await CollectAsync("a");
+
+        var finding = DoctorCommand.CheckCluster(cluster).SingleOrDefault(static found => found.Severity != Severity.Good);
+        Assert.Equal(warning is null ? null : Severity.Warning, finding?.Severity);
+        Assert.Matches(warning is null ? "\n\nAll servers serve" : $"a:1: .*{warning}", StatusCommand.Format(cluster));
+        Assert.True(cluster.IsHealthy);
+    }
+
+    [Fact]
+    public async Task Only_server_needs_no_room_for_a_second_copy()
+    {
+        SetReplies("a", "server:1\nready:1\nmember1:a:1\ndata_files_bytes:900\ndisk_free_bytes:1");
+
+        Assert.Empty(StorageChecks.Run(await CollectAsync("a")));
+    }
+
     [Fact]
     public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
     {

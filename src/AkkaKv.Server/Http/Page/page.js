@@ -100,9 +100,13 @@ function describeRole(server) {
   if (server.isForeign) return withRole(['other cluster', 'bad']);
   if (server.divergence && server.divergence !== 'none') return withRole(['diverged', 'bad']);
   if (server.checksumDisputed) return withRole(['data disputed', 'bad']);
+  const { load, replay, isDamaged } = server.storage ?? {};
+  if (load) return withRole([`loaded ${bytes(load.done)} of ${bytes(load.total)}`, 'warn']);
+  if (replay?.done) return withRole([`replayed ${count(replay.done)} of ${count(replay.total)} entries`, 'warn']);
   if (server.diagnosis) return withRole(describeCondition(server.diagnosis));
   if (server.problem) return withRole(server.isThere ? ['up, status unavailable', 'muted'] : ['unreachable', 'bad']);
   if (!server.ready) return withRole(['not ready', 'bad']);
+  if (isDamaged) return withRole(['snapshot damaged', 'bad']);
   if (server.snapshotUnreadable) return withRole(['snapshot unreadable', 'bad']);
   return server.refusesGrowth ? withRole(['full', 'warn']) : [role, 'good'];
 }
@@ -126,7 +130,6 @@ function showProblems(servers, condition) {
 }
 
 function showServers(servers, self) {
-  const headers = [...document.querySelectorAll('#servers th')].map(header => header.textContent);
   const highestCommit = Math.max(0, ...servers.map(server => server.commit ?? 0));
   const body = servers.map((server, i) => {
     const name = make('td');
@@ -146,10 +149,30 @@ function showServers(servers, self) {
       ].map(text => make('td', text)));
       if (server.disk.isFull) cells.at(-1).className = 'bad';
     }
-    cells.forEach((cell, column) => { cell.dataset.header = headers[column]; });
     return row(...cells);
   });
-  document.querySelector('#servers tbody').replaceChildren(...body);
+  fillTable('servers', body);
+}
+
+// Gives each cell its column's header, which a narrow screen shows beside it.
+function fillTable(id, rows) {
+  const headers = find(id).tHead.rows[0].cells;
+  for (const line of rows) for (const cell of line.cells) cell.dataset.header = headers[cell.cellIndex].textContent;
+  find(id).tBodies[0].replaceChildren(...rows);
+}
+
+// Servers that are unreachable, or of an older release, report no storage.
+function showStorage(servers) {
+  fillTable('storage', servers.filter(server => server.storage).map(({ id, time, storage }) => {
+    const { checkpoint, files, scrubTime, damagedFiles } = storage;
+    const ago = then => `${duration(time - then)} ago`;
+    const scrub = scrubTime ? ago(scrubTime) : 'none yet';
+    return row(
+      `${id}`, checkpoint.index ? `entry ${count(checkpoint.index)}${checkpoint.time ? `, ${ago(checkpoint.time)}` : ''}` : 'none',
+      checkpoint.time ? `${bytes(checkpoint.written)} in ${checkpoint.duration.toFixed(1)} s, ${bytes(checkpoint.totalWritten)} total` : '',
+      `${count(files.count)} (${bytes(files.size)})`, bytes(files.dead), bytes(storage.dirty), bytes(storage.reserve),
+      damagedFiles ? make('td', `${scrub}; damaged files found: ${count(damagedFiles)}`, storage.isDamaged ? 'bad' : 'warn') : scrub);
+  }));
 }
 
 function link(server, isSelf) {
@@ -278,6 +301,7 @@ async function poll() {
     showProblems(servers, condition);
     showServers(servers, self);
     showCharts(servers);
+    showStorage(servers);
     showEvents(servers);
   } catch {
     find('health').className = 'bad';

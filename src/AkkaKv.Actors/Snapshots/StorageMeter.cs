@@ -1,0 +1,36 @@
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Actors;
+
+/// <summary>Measures the storage of a running replica on demand. Callable from any thread, and never waits for the disk.</summary>
+/// <param name="replayedAfter">The last entry of the snapshot that the replica has started from.</param>
+internal sealed class StorageMeter(ReplicaStorage storage, StorageLoader loader, LogIndex replayedAfter)
+{
+    /// <summary>Adds the current figures to a status.</summary>
+    public StorageStatus Measure(StorageStatus status, KeyValueState state)
+    {
+        var size = storage.SnapshotSize;
+        var (applied, last) = (state.AppliedIndex, LogIndex.Min(state.ReplayedUpTo, state.LastLogIndex));
+        return status with
+        {
+            DataFiles = size.DataFiles,
+            DataFileBytes = size.DataFileBytes,
+            DeadBytes = state.IsMetadataOnly ? 0 : Math.Clamp(size.DataFileBytes - LiveBytesOf(state), 0, size.DataFileBytes),
+            DirtyBytes = state.Size.DirtyBytes,
+            ReserveBytes = storage.Budget.ReservedBytes,
+            FreeBytes = loader.FreeBytes,
+            IsDamaged = storage.IsSnapshotDamaged,
+            Replay = applied < last ? (applied - replayedAfter, last - replayedAfter) : default,
+        };
+    }
+
+    /// <summary>The tables lack the files of a flushed database, and already have those that a running checkpoint writes.</summary>
+    private long LiveBytesOf(KeyValueState state)
+    {
+        var current = storage.Log.Base.Index;
+        return state.Tables.SelectMany(static found => found.Table.Files.ListFiles())
+            .Where(file => file.Length > 0 && file.Id.Checkpoint <= current).Sum(static file => file.Length - file.DeadBytes);
+    }
+}

@@ -1,0 +1,32 @@
+using AkkaKv.Transfer;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>The warnings of <c>status</c> and <c>doctor</c> about disks that would fail a later restart or transfer.</summary>
+internal static class StorageChecks
+{
+    public static IEnumerable<Finding> Run(ClusterReport cluster)
+    {
+        // Any server may be the sender, and it sends its data files with their dead bytes.
+        var copyBytes = cluster.Servers.Select(static report => report.Number("data_files_bytes")).DefaultIfEmpty().Max();
+        foreach (var report in cluster.Servers)
+        {
+            if (report.Text("snapshot_damaged") == "1")
+            {
+                yield return new(
+                    Severity.Warning, $"{report.Server}: a file of its snapshot is damaged, and has not been replaced yet",
+                    "Do not restart it meanwhile. See \"Scrub\" in docs/troubleshoot.md.");
+            }
+
+            var room = report.Number("disk_free_bytes") + report.Number("disk_reserve_bytes");
+            if (cluster.Members.Length > 1 && report.Fields.ContainsKey("disk_free_bytes") && room < copyBytes)
+            {
+                yield return new(
+                    Severity.Warning,
+                    $"{report.Server}: its disk has {TextFormat.Bytes(room)} free or reserved, "
+                    + $"but a snapshot from another server takes up to {TextFormat.Bytes(copyBytes)}",
+                    "Enlarge the disk. Otherwise, if the server falls far behind, it can catch up only with an empty data directory.");
+            }
+        }
+    }
+}
