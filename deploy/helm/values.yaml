@@ -48,7 +48,7 @@ tls:
   # Further host names for the generated certificate.
   extraNames: []
 
-# The volume of each server. To change it later, see "Enlarge the volumes" in docs/kubernetes.md.
+# The volume of each server: four times its data, plus 400 MB. To change it later, see "Enlarge the volumes" in docs/kubernetes.md.
 # storage:
 #   size: 10Gi
 #   className: ""    # empty for the default storage class
