@@ -5,7 +5,6 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
-using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
@@ -18,6 +17,9 @@ internal sealed class OwnSnapshots(
     ReplicaOptions options, SnapshotSchedule schedule, ReplicaStorage storage, LogWriter writer, SnapshotFiles files, IActorRef actor,
     ILoggingAdapter log)
 {
+    /// <summary>An incomplete scrub is repeated after the interval divided by this number.</summary>
+    private const int RetryDivisor = 24;
+
     /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
     private readonly HashSet<string> _damaged = [];
 
@@ -42,7 +44,10 @@ internal sealed class OwnSnapshots(
             return;
         if (storage.SnapshotSize is { DataFiles: > 0 } current)
             schedule.OnCheckpointSize(size, current.OwnBytes);
-        var freesSpace = replica.DiskRoom <= DiskRoom.Short && storage.Checkpoints.CanFreeSpace(state);
+
+        // On a short disk, any change makes a snapshot due anyway.
+        var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
+        var freesSpace = replica.DiskRoom <= DiskRoom.Short && isStill && storage.Checkpoints.CanFreeSpace(state);
         if (freesSpace || storage.IsSnapshotDamaged)
             schedule.OnRequested();
         schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
@@ -130,23 +135,20 @@ internal sealed class OwnSnapshots(
     private void Scrub()
     {
         _scrubAt = Instant.Never;
-        files.ScrubAsync(() => options.View.State).PipeTo(
-            actor, success: found => Then(() => OnScrubbed(found)), failure: failure => new KeyValueActor.Failed(failure));
+        files.ScrubAsync(() => options.View.State, damage => actor.Tell(Then(() => Report(damage)), ActorRefs.NoSender)).PipeTo(
+            actor, success: isComplete => Then(() => OnScrubbed(isComplete)), failure: failure => new KeyValueActor.Failed(failure));
     }
 
-    private void OnScrubbed(List<DamagedDataException> found)
+    private void OnScrubbed(bool isComplete)
     {
-        _scrubAt = options.Clock.Now + options.ScrubInterval;
-        found.ForEach(Report);
-
-        // A damaged manifest ends the pass before its data files are read.
-        if (!found.Exists(static damage => FileNames.IsSnapshot(Path.GetFileName(damage.File), out _)))
+        _scrubAt = options.Clock.Now + (isComplete ? options.ScrubInterval : options.ScrubInterval / RetryDivisor);
+        if (isComplete)
             options.View.History = options.View.History with { ScrubTime = options.View.UnixMicroseconds / 1000 };
     }
 
     private void Report(DamagedDataException damage)
     {
-        log.Error("Found {0}. The next snapshot writes its content again from memory. Check the disk", damage.Message);
+        log.Error("Found {0}. The next snapshot writes its content again from memory. Check the disk and the RAM", damage.Message);
         if (_damaged.Add(damage.File))
             options.View.History = options.View.History with { DamagedFiles = options.View.History.DamagedFiles + 1 };
     }

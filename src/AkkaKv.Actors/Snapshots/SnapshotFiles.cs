@@ -36,9 +36,9 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
     /// <returns>The snapshot's size.</returns>
     public Task<long> TakeAsync(Checkpoint checkpoint) => StartThread(() => checkpoint.Write(cancellation: closing), out _taking);
 
-    /// <summary>Makes one throttled pass of the <see cref="Scrubber"/> at a time, and returns the damage that it has found.</summary>
-    public Task<List<DamagedDataException>> ScrubAsync(Func<KeyValueState> state) =>
-        StartThread(() => new Scrubber(storage).Run(state, new IoThrottle(Thread.Sleep), closing), out _scrubbing);
+    /// <summary>Makes one throttled pass of the <see cref="Scrubber"/> at a time, and returns whether it was complete.</summary>
+    public Task<bool> ScrubAsync(Func<KeyValueState> state, Action<DamagedDataException> onDamage) =>
+        StartThread(() => new Scrubber(storage, onDamage).Run(state, new IoThrottle(Thread.Sleep), closing), out _scrubbing);
 
     /// <summary>Opens the latest snapshot, which must exist, for a transfer to another server.</summary>
     public (LogPosition Position, long Length) Open(SnapshotTransfer transfer)

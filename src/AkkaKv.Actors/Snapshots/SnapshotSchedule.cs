@@ -78,7 +78,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private bool IsIntervalReached => _bytes >= IntervalBytes && _applied >= _recovered;
 
     private long IntervalBytes =>
-        Math.Max(bytesMin, Math.Min(_lastLength, _checkpointBytes ?? long.MaxValue)) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
+        Math.Max(bytesMin, Math.Min(_lastLength, _checkpointBytes ?? _lastLength)) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
 
     private bool IsShort => _diskSpace <= DiskRoom.Short;
 

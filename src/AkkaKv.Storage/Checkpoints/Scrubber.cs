@@ -7,15 +7,17 @@ namespace AkkaKv.Storage.Checkpoints;
 /// Reads the current snapshot from the disk, and compares its data files with the keys in memory (rule R31). A file may otherwise go unread
 /// until a restart needs it. What is damaged is marked, so that the next checkpoint writes it again from memory.
 /// </summary>
-internal sealed class Scrubber(ReplicaStorage storage)
+/// <param name="onDamage">Gets each finding, on the thread of the pass.</param>
+internal sealed class Scrubber(ReplicaStorage storage, Action<DamagedDataException> onDamage)
 {
     /// <summary>Makes one pass, on any thread.</summary>
     /// <param name="state">Returns the current state. It is asked for each file, so that a replaced state is not kept alive.</param>
-    /// <returns>The damage that was found.</returns>
-    public List<DamagedDataException> Run(Func<KeyValueState> state, IoThrottle throttle, CancellationToken cancellation = default)
+    /// <returns>False if the manifest is damaged, so that its data files were not read.</returns>
+    public bool Run(Func<KeyValueState> state, IoThrottle throttle, CancellationToken cancellation = default)
     {
-        var (found, directory) = (new List<DamagedDataException>(), storage.Snapshots.DataFiles);
-        foreach (var file in CheckManifest(found, throttle, cancellation))
+        if (CheckManifest(throttle, cancellation) is not { } files) return false;
+        var directory = storage.Snapshots.DataFiles;
+        foreach (var file in files)
         {
             using var hold = new DataFileHold(directory);
             if (!hold.TryAdd(file.Id)) continue;
@@ -32,11 +34,11 @@ internal sealed class Scrubber(ReplicaStorage storage)
             catch (Exception failure) when (AsDamage(failure) is { } damage)
             {
                 directory.MarkDamaged(file.Id);
-                found.Add(damage);
+                onDamage(damage);
             }
         }
 
-        return found;
+        return true;
     }
 
     /// <summary>A file that cannot be read must not stop the server, whose memory may have the only intact copy.</summary>
@@ -44,7 +46,7 @@ internal sealed class Scrubber(ReplicaStorage storage)
         failure is StorageFailureException call ? new DamagedDataException(call.File, 0, call.Message) : failure as DamagedDataException;
 
     /// <summary>The manifest is closed before its files are read, because an open one keeps the log after it on disk.</summary>
-    private IReadOnlyList<DataFile> CheckManifest(List<DamagedDataException> found, IoThrottle throttle, CancellationToken cancellation)
+    private IReadOnlyList<DataFile>? CheckManifest(IoThrottle throttle, CancellationToken cancellation)
     {
         try
         {
@@ -55,8 +57,8 @@ internal sealed class Scrubber(ReplicaStorage storage)
         catch (Exception failure) when (AsDamage(failure) is { } damage)
         {
             storage.Snapshots.MarkDamaged(damage);
-            found.Add(damage);
-            return [];
+            onDamage(damage);
+            return null;
         }
     }
 }

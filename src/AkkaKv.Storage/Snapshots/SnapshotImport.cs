@@ -42,7 +42,7 @@ internal sealed class SnapshotImport(
 
     public void Dispose() => _manifest.Dispose();
 
-    /// <summary>The reserve does not cover a second copy of the data, so a transfer that cannot fit ends before it fills the disk.</summary>
+    /// <summary>The reserve covers no second copy of the data, so a transfer that cannot fit ends before it fills the disk.</summary>
     private void RequireSpace()
     {
         var bytes = _scanner.Files.Where(file => !snapshots.DataFiles.Contains(file.Id)).Sum(static file => file.Length);

@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
@@ -142,7 +141,8 @@ internal sealed class CheckpointSchedule
         else if (victim is not null) _store.Disk.FlipBit(victim, _random.Next(8 * _store.Disk.Content(victim).Length));
 
         _store.Disk.Inject = _ => MaybeChange(0.1);
-        var found = new Scrubber(_store.Storage).Run(() => _store.State, new IoThrottle(pause: null));
+        var found = new List<DamagedDataException>();
+        new Scrubber(_store.Storage, found.Add).Run(() => _store.State, new IoThrottle(pause: null));
         _store.Disk.Inject = null;
         if (found.Find(damage => Path.GetFileName(damage.File) != victim) is { } other) throw other;
         if (_store.Storage.IsSnapshotDamaged != victim is not null) throw new SafetyViolationException($"R31: {victim} is not noticed");

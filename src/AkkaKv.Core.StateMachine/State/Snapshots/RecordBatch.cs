@@ -20,6 +20,7 @@ internal sealed class RecordBatch
     private const int RecordsMax = 4096;
 
     private const int RecordsPerPiece = 128;
+    private const int PrefetchedRecords = 32;
 
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private readonly RecordItem _item = new();
@@ -61,8 +62,10 @@ internal sealed class RecordBatch
         var records = _records.AsSpan(0, _count);
         _count = 0;
         _bytes.ResetWrittenCount();
-        foreach (ref readonly var pending in records)
+        for (var i = 0; i < records.Length; i++)
         {
+            if (i % PrefetchedRecords == 0) Prefetch(records.Slice(i, Math.Min(PrefetchedRecords, records.Length - i)));
+            ref readonly var pending = ref records[i];
             var table = pending.Keyspace.Table;
             var item = table.Heap.Read(pending.Address, pending.Hash, _item)!;
             if (table.Find(item.Key, pending.Hash, ItemAccess.View, _found) is not null) return false;
@@ -71,6 +74,13 @@ internal sealed class RecordBatch
         }
 
         return true;
+    }
+
+    /// <summary>The keys of a data file are not in the order of the table, so their cache misses should overlap.</summary>
+    private static void Prefetch(ReadOnlySpan<Pending> records)
+    {
+        foreach (ref readonly var pending in records) pending.Keyspace.Table.Heap.Prefetch(pending.Address);
+        foreach (ref readonly var pending in records) pending.Keyspace.Table.PartitionOf(pending.Hash)?.Prefetch(pending.Hash);
     }
 
     /// <param name="Offset">The offset of the key, which the value follows, in the batch's bytes.</param>
