@@ -102,6 +102,9 @@ internal sealed record IndexSummary(long Documents, long LastId, long ContentByt
             if (DocumentId.In(document.Key) <= LastId && new DocumentRecord(document.Value).Version <= Version) unchanged++;
         }
 
-        return count == 0 ? Math.Sign(Documents) : 1 - ((double)unchanged / samples * count / Math.Max(count, Documents));
+        var byCount = count == 0 ? Math.Sign(Documents) : 1 - ((double)unchanged / samples * count / Math.Max(count, Documents));
+
+        // A few long documents may be most of an index.
+        return Math.Max(byCount, (double)Math.Abs(later.HeapBytes - ContentBytes) / Math.Max(later.HeapBytes, ContentBytes));
     }
 }

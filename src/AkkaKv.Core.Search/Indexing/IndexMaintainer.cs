@@ -130,6 +130,7 @@ internal class IndexMaintainer : DerivedState
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
             return _pacer.IsBacklogLong || _usage.HiddenBytes > Pace.InlineTableBytes
+                || _unbuilt.Exists(static one => one.Index.UsesFile)
                 || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
         }
     }

@@ -38,7 +38,7 @@ internal sealed class LiveIndex
     private long _contentBytes;
     private long _emptyBytes;
 
-    /// <summary>The memory of a saved index that belongs to no key so far. It is not in <see cref="_contentBytes"/>.</summary>
+    /// <summary>The memory of a saved index while any part belongs to no key. It is not in <see cref="_contentBytes"/>.</summary>
     private long _loadedBytes;
 
     /// <summary>The memory of the build and the update after the last work.</summary>
@@ -306,8 +306,6 @@ internal sealed class LiveIndex
         ? 0
         : (long)((_contentBytes - _emptyBytes) * Math.Min(1, (double)documentBytes / Content.DocumentBytes));
 
-    private double ShareOf(IdSet ids) => (double)ids.Count / Content.Documents.Count;
-
     private long BeginWork(long work)
     {
         Withdraw();
@@ -318,7 +316,7 @@ internal sealed class LiveIndex
     private void EndWork(long spent)
     {
         var bytes = Content.HeapBytes;
-        var unmatched = Content.Unmatched is { Count: > 0 } ids ? (long)((bytes - _emptyBytes) * ShareOf(ids)) : 0;
+        var unmatched = Content.Unmatched is { Count: > 0 } ? bytes - _emptyBytes : 0;
         _loadedBytes = unmatched + (_build?.Loaded?.MatchingBytes ?? 0);
         (_contentBytes, _scratchBytes) = (bytes - unmatched, _update.MemoryBytes + (_build?.MemoryBytes ?? 0));
         Withdrawn?.OnIndexed(spent);

@@ -92,7 +92,8 @@ internal static class ServerStatus
         try
         {
             free = new DriveInfo(directory).AvailableFreeSpace;
-            used = new DirectoryInfo(directory).EnumerateFiles().Sum(static file => file.Length);
+            used = new DirectoryInfo(directory).EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true })
+                .Sum(static file => file.Length);
         }
         catch (IOException)
         {

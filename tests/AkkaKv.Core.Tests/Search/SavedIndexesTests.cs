@@ -146,6 +146,23 @@ public sealed class SavedIndexesTests
         while (server.Indexes.Step(mayBuild: true));
     }
 
+    [Fact]
+    public void A_few_long_documents_count_by_their_size()
+    {
+        var (first, words) = (Saved(keys: 1_000), string.Join(' ', Enumerable.Range(0, 1_000).Select(static i => $"w#x{i}")));
+        Run(first.Store, $"HSET long# n 0 w `{words}`", from: 0, count: 20);
+        Assert.True(first.Saves());
+        Run(first.Store, "HINCRBY long# n 1", from: 0, count: 20);
+        var (server, bytes) = (first.Restarted(), first.Indexes.MemoryBytes);
+
+        Assert.True(server.Load());
+
+        do Assert.InRange(server.Indexes.ExpectedBytes, 0, 1.05 * bytes);
+        while (server.Indexes.Step(mayBuild: true));
+        Run(server.Store, "DEL long#", from: 0, count: 20);
+        Assert.True(server.Saves());
+    }
+
     /// <summary>The second room suffices for the file, but not for both versions of its documents.</summary>
     [Theory]
     [InlineData(101, false, false)]
