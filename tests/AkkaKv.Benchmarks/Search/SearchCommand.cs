@@ -54,6 +54,7 @@ internal static class SearchCommand
         var queries = await RunAsync(options with { Connections = 1, Depth = 1, PutPercent = 0, Duration = duration }, data, Wire)
             .ConfigureAwait(false);
         var indexBytes = UsedMemory(cluster) - dataBytes;
+        await WaitUntilSavedAsync(cluster, indexBytes).ConfigureAwait(false);
         var start = Stopwatch.GetTimestamp();
         var ready = await RestartAsync(cluster).ConfigureAwait(false);
         Require(cluster, "FT.SEARCH products @stock:[0,0] LIMIT 0 0");
@@ -99,6 +100,12 @@ internal static class SearchCommand
         var result = await LoadRun.RunAsync(options, data, wire).ConfigureAwait(false);
         return result.Problems.Count == 0 ? result : throw new InvalidOperationException(result.ToText());
     }
+
+    /// <summary>A server that has run for a while has saved its index, unless that is small.</summary>
+    private static Task WaitUntilSavedAsync(LocalCluster cluster, long indexBytes) => Wait.UntilAsync(
+        () => indexBytes < 2_000_000 || Directory.EnumerateFiles(cluster.DataDirectory(0), "*.index", SearchOption.AllDirectories)
+            .Any(static file => Path.GetFileName(file) != "unfinished.index"),
+        "the index is saved");
 
     private static async Task<TimeSpan> RestartAsync(LocalCluster cluster)
     {
