@@ -251,7 +251,7 @@ internal sealed class KeyValueActor : ReplicationShell
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);
-        Options.View.Set(_replica, _writer, new StorageMeter(storage, Options.Storage, state.AppliedIndex));
+        Options.View.Set(_replica, _writer, new StorageMeter(storage, state.AppliedIndex));
         _replica.Flush();
         ExecuteReady(_replica);
     }

@@ -15,8 +15,6 @@ namespace AkkaKv.Actors;
 /// </summary>
 internal sealed class StorageLoader : IAsyncDisposable
 {
-    private static readonly TimeSpan FreeSpaceInterval = TimeSpan.FromSeconds(5);
-
     // The recovered state may be replaced later, so this reference is cleared once the replica has taken it.
     private Task<(ReplicaStorage Storage, RecoveredReplica Content)>? _recovered;
     private readonly long _startedAt = Stopwatch.GetTimestamp();
@@ -25,7 +23,6 @@ internal sealed class StorageLoader : IAsyncDisposable
     private Task _done;
     private ReplicaStorage? _storage;
     private SnapshotFiles? _snapshots;
-    private long _freeBytes = -1;
 
     private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself, LoadProgress progress)
     {
@@ -46,9 +43,6 @@ internal sealed class StorageLoader : IAsyncDisposable
 
     /// <summary>Writes the proof file of the storage's directory.</summary>
     public SideFileWriter<ImmutableArray<RosterMember>> Proofs { get; }
-
-    /// <inheritdoc cref="StorageStatus.FreeBytes"/>
-    public long? FreeBytes => Volatile.Read(ref _freeBytes) is >= 0 and var bytes ? bytes : null;
 
     /// <summary>Starts opening the storage in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
@@ -106,31 +100,12 @@ internal sealed class StorageLoader : IAsyncDisposable
             var origin = OriginFile.Prepare(files, content.StoreId, content.Mode, mayBootstrapItself);
             _storage = storage;
             _progress.Length = 0; // The load of a snapshot that was then discarded has left its progress.
-            _ = WatchFreeSpaceAsync(files.Root, closing);
             return (storage, content with { Origin = origin, Proven = ProofFile.Read(files) });
         }
         catch
         {
             storage.Dispose();
             throw;
-        }
-    }
-
-    /// <summary>INFO reports the free space, and must not ask the file system itself, which may hang.</summary>
-    private async Task WatchFreeSpaceAsync(string directory, CancellationToken closing)
-    {
-        while (!closing.IsCancellationRequested)
-        {
-            try
-            {
-                Volatile.Write(ref _freeBytes, new DriveInfo(directory).AvailableFreeSpace);
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-            {
-                Volatile.Write(ref _freeBytes, -1);
-            }
-
-            await Task.Delay(FreeSpaceInterval, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

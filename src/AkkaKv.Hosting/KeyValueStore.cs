@@ -164,6 +164,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
                 DataFileBytes = Math.Min(Options.LogSegmentSize / 2, StorageOptions.DataFileBytesMax),
+                CommandMemoryBytes = Options.CommandMemoryBytesMax,
                 PrepareInBackground = !Options.IsTemporary,
                 HasDiskReserve = !Options.IsTemporary,
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,

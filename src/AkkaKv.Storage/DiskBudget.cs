@@ -22,6 +22,10 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>The snapshot at the last update, and the space that it, a running checkpoint and the reserve held together.</summary>
     private (SnapshotSize Files, long Bytes) _held = (snapshots.Measure(log.Base.Index).Current, 0);
 
+    /// <summary>The free space that counts as part of the reserve.</summary>
+    private long _unallocatedBytes;
+
+    private long _freeBytes = -1;
     private volatile Checkpoint? _lastCheckpoint;
     private volatile DiskRoom _room = DiskRoom.Enough;
     private volatile bool _isSegmentRefused;
@@ -31,6 +35,9 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     public DiskRoom Room => _room;
 
     public long ReservedBytes => _reserve.Bytes;
+
+    /// <summary>The free space beside the reserve at the last <see cref="Update"/>; null if it is unknown.</summary>
+    public long? FreeBytes => Volatile.Read(ref _freeBytes) is >= 0 and var bytes ? bytes : null;
 
     /// <summary>The number of data files in the current snapshot.</summary>
     public int DataFiles => snapshots.Measure(log.Base.Index).Current.DataFiles;
@@ -75,7 +82,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     }
 
     /// <summary>The reserve is at least as large as this, so spare segments take no extra space.</summary>
-    public long SpareBytesMax => NextBytesMax(State.Size) + (2L * _segmentBytes);
+    public long SpareBytesMax => OrdinaryBytesMax(State.Size) + (2L * _segmentBytes);
 
     /// <summary>
     /// Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users. Data counts twice,
@@ -122,14 +129,21 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     {
         var (written, size) = (log.Written, State.Size);
         var (next, forSnapshots) = Measure();
+        var forLargeCommand = Math.Min(forSnapshots, DataFiles == 0 ? 0 : NextBytesMax(size) - OrdinaryBytesMax(size));
         var forCleaning = DataFiles == 0 ? 0 : (size.DirtyBytes - size.DirtyLargeBytes) / 2;
-        var headroom = Math.Max(Math.Max(_segmentBytes / 2, next / 8), forCleaning);
+        var headroom = Math.Max(Math.Max(_segmentBytes / 2, (next - forLargeCommand) / 8), forCleaning);
 
         // A snapshot that frees all segments but one does not end a shortage if the next one is about to take that space again.
         var lacksNext = log.Summary.Segments == 1
             && !files.List().Any(static name => name is FileNames.NextSegment or FileNames.ReusedSegment);
         var needed = forSnapshots + ((lacksNext && Room == DiskRoom.Short ? 2L : 1L) * _segmentBytes);
-        var isEnough = _reserve.TryResize(needed + headroom);
+
+        // The space for a large command is rarely needed, so it stays free while the disk has it twice.
+        var free = files.FindFreeBytes();
+        var unallocated = free >= needed + headroom + forLargeCommand - _reserve.Bytes ? forLargeCommand : 0;
+        var isEnough = _reserve.TryResize(needed + headroom - unallocated);
+        Volatile.Write(ref _unallocatedBytes, isEnough ? unallocated : 0);
+        Volatile.Write(ref _freeBytes, free ?? -1);
 
         // Without the headroom, a shortage must be noticed before the data has grown by LateGrowthBytes. Data counts twice: for the next
         // snapshot and its successor.
@@ -144,7 +158,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         var forLog = lacksNext ? _segmentBytes : 0;
         if (room == DiskRoom.Short) _reserve.HoldUpTo(forSnapshots + forLog);
         var (current, pending) = snapshots.Measure(cleanedUpTo);
-        lock (_lock) _held = (current, current.Bytes + OwnPartOf(pending) + _reserve.Bytes - forLog);
+        lock (_lock) _held = (current, current.Bytes + OwnPartOf(pending) + _reserve.Bytes + _unallocatedBytes - forLog);
         _awaitsReaders = awaitsReaders;
         return _room = room;
     }
@@ -152,8 +166,12 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>Adds the framing of the files, which is less than a thousandth.</summary>
     private static long WithFraming(long bytes) => bytes + (bytes / 1_000);
 
-    /// <summary>Returns the most that the next checkpoint writes if one more batch of entries changes keys without adding data.</summary>
-    private long NextBytesMax(StateSize size) => Math.Min(size.Bytes, size.DirtyOrLargeBytes + options.CheckpointMarginBytes);
+    /// <summary>Returns the most that the next checkpoint writes if one more batch of ordinary entries adds no data.</summary>
+    private long OrdinaryBytesMax(StateSize size) => Math.Min(size.Bytes, size.DirtyOrLargeBytes + options.CheckpointMarginBytes);
+
+    /// <summary>The same for any entries. A large command needs memory for each changed record, but none for long strings.</summary>
+    private long NextBytesMax(StateSize size) =>
+        Math.Min(size.Bytes, OrdinaryBytesMax(size) + options.CommandMemoryBytes + size.CleanLongStringBytes);
 
     /// <summary>Returns the most that all files take while the next checkpoint is written. A running one is assumed to succeed.</summary>
     private long PeakBytes(StateSize size, SnapshotSize current, Checkpoint? running) =>
@@ -204,6 +222,6 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         var dirtyBytes = WithFraming(Math.Max(State.Size.DirtyBytes, Running?.NewBytes ?? 0));
         var isOutgrown = !snapshots.HasObsoleteReaders(log.Base.Index) && Running?.Stage != CheckpointStage.Written
             && !_reserve.TryHold(dirtyBytes - snapshots.Measure(log.Base.Index).Pending);
-        return isOutgrown ? _segmentBytes / 2 : Measure().Needed;
+        return isOutgrown ? _segmentBytes / 2 : Measure().Needed - Volatile.Read(ref _unallocatedBytes);
     }
 }

@@ -13,6 +13,19 @@ internal interface IFileSystem
     /// <summary>False if <see cref="SyncDirectory"/> does nothing, so that a rename becomes durable only after some time.</summary>
     bool SyncsDirectory => true;
 
+    /// <summary>Returns the free space of the disk; null if it is unknown.</summary>
+    long? FindFreeBytes()
+    {
+        try
+        {
+            return new DriveInfo(Root).AvailableFreeSpace;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Locks the directory until the result is disposed, creating the lock file if needed.</summary>
     /// <exception cref="StorageRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
     IDisposable Lock(string name);

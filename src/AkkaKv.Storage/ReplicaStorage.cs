@@ -226,6 +226,9 @@ internal sealed class ReplicaStorage : IDisposable
         var awaitsReaders = Snapshots.HasObsoleteReaders(current);
         Snapshots.DropBefore(current);
 
+        // Scarce space goes back into the reserve at once, before another program takes it.
+        if (Budget.Room != DiskRoom.Enough) pause = null;
+
         // Retain the log after any snapshot that is being transferred. Otherwise the follower would need a new snapshot each time it
         // finishes one.
         var covered = LogIndex.Min(current, Snapshots.OldestOpen());

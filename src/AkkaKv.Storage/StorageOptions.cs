@@ -32,10 +32,13 @@ internal sealed record StorageOptions
     public int DataFileBytes { get; init; } = DataFileBytesMax;
 
     /// <summary>
-    /// The part of the reserve for the keys that one batch of entries makes dirty, and for cleaning. Each gets about half, which must be
-    /// two data files or more.
+    /// The part of the reserve for the keys that one batch of ordinary entries makes dirty, and for cleaning. Each gets about half, which
+    /// must be two data files or more.
     /// </summary>
     public long CheckpointMarginBytes { get; init; } = 4 * DataFileBytesMax;
+
+    /// <summary>The most memory that a large command may use, which bounds the records that it changes.</summary>
+    public long CommandMemoryBytes { get; init; }
 
     /// <summary>Whether disk space is held back for snapshots. Without it, a full disk may stay full.</summary>
     public bool HasDiskReserve { get; init; } = true;

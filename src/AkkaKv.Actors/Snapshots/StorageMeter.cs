@@ -6,7 +6,7 @@ namespace AkkaKv.Actors;
 
 /// <summary>Measures the storage of a running replica on demand. Callable from any thread, and never waits for the disk.</summary>
 /// <param name="replayedAfter">The last entry of the snapshot that the replica has started from.</param>
-internal sealed class StorageMeter(ReplicaStorage storage, StorageLoader loader, LogIndex replayedAfter)
+internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfter)
 {
     /// <summary>Adds the current figures to a status.</summary>
     public StorageStatus Measure(StorageStatus status, KeyValueState state)
@@ -20,7 +20,7 @@ internal sealed class StorageMeter(ReplicaStorage storage, StorageLoader loader,
             DeadBytes = state.IsMetadataOnly ? 0 : Math.Clamp(size.DataFileBytes - LiveBytesOf(state), 0, size.DataFileBytes),
             DirtyBytes = state.Size.DirtyBytes,
             ReserveBytes = storage.Budget.ReservedBytes,
-            FreeBytes = loader.FreeBytes,
+            FreeBytes = storage.Budget.FreeBytes,
             IsDamaged = storage.IsSnapshotDamaged,
             Replay = applied < last ? (applied - replayedAfter, last - replayedAfter) : default,
         };

@@ -18,6 +18,9 @@ internal sealed class LogWriter : IDisposable
     /// <summary>The threshold for a slow batch: ten times the worst case of a healthy disk.</summary>
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The longest time between cleanups, which notice that another program is filling the disk.</summary>
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(5);
+
     /// <summary>The interval between cleanups while disk space is insufficient.</summary>
     private static readonly TimeSpan DiskFullRetryInterval = TimeSpan.FromSeconds(1);
 
@@ -353,7 +356,7 @@ internal sealed class LogWriter : IDisposable
     /// </summary>
     private bool WaitForCleanupRequest()
     {
-        TimedWait.While(_cleanupLock, _reserveSpace == DiskRoom.Enough ? TimeSpan.FromHours(1) : DiskFullRetryInterval, () =>
+        TimedWait.While(_cleanupLock, _reserveSpace == DiskRoom.Enough ? CleanupInterval : DiskFullRetryInterval, () =>
             !_isCleanupRequested && !_isCleanupStopping);
         lock (_cleanupLock)
         {

@@ -123,6 +123,41 @@ public sealed class CheckpointSpaceTests
         _store.Restart();
     }
 
+    [Theory]
+    [InlineData(5_000, 100)]
+    [InlineData(91_000, int.MaxValue)]
+    public void The_largest_command_does_not_outgrow_a_full_disk(int valueBytes, int changedKeysMax)
+    {
+        _store = new(new SimulatedFileSystem(), options: Options with { CommandMemoryBytes = 510_000, LateGrowthBytesMin = valueBytes });
+        var keys = GrowUntilRefused(key => ["SETRANGE", $"key{key}", $"{valueBytes}", "x"]);
+        for (var round = 0; round < 5; round++)
+        {
+            MakeRoom(meanwhile: null);
+            _store.Apply(writer =>
+            {
+                foreach (var key in Enumerable.Range(0, keys).OrderBy(_ => _random.Next()).Take(changedKeysMax))
+                    writer.Add("EXPIRE", $"key{key}", "1000000");
+            });
+        }
+
+        _store.Checkpoint();
+        _store.Restart();
+    }
+
+    [Fact]
+    public void The_space_for_a_large_command_is_allocated_when_free_space_gets_scarce()
+    {
+        const int CommandBytes = 500_000;
+        _store = new(new SimulatedFileSystem(), options: Options with { CommandMemoryBytes = CommandBytes });
+        Fill();
+        var ample = _store.Storage.Budget.ReservedBytes;
+
+        _store.Disk.CapacityBytes = _store.Disk.UsedBytes + (CommandBytes * 3 / 2);
+
+        Assert.Equal(DiskRoom.Enough, _store.Storage.CleanUp());
+        Assert.Equal(ample + CommandBytes, _store.Storage.Budget.ReservedBytes);
+    }
+
     [Fact]
     public void Mutant_that_applies_without_waiting_outgrows_the_disk()
     {
@@ -166,20 +201,28 @@ public sealed class CheckpointSpaceTests
     /// <summary>Grows the data until that is refused, changes every key several times, and deletes half of them.</summary>
     private void RunOnFullDisk(bool hasLargeValues)
     {
-        _store.Disk.CapacityBytes = Capacity;
-        var keys = 0;
-        for (; _store.Storage.Budget.Room != DiskRoom.Short; keys++)
-        {
-            Run(hasLargeValues && keys % 25 == 0 ? ["RPUSH", $"key{keys}", .. Enumerable.Repeat(Value, 10)] : ["SET", $"key{keys}", Value]);
-            if (_store.Storage.Budget.Room != DiskRoom.Enough) _store.Checkpoint();
-        }
-
+        var keys = GrowUntilRefused(key =>
+            hasLargeValues && key % 25 == 0 ? ["RPUSH", $"key{key}", .. Enumerable.Repeat(Value, 10)] : ["SET", $"key{key}", Value]);
         Assert.InRange(_store.State.Size.Bytes, (hasLargeValues ? 0.6 : 0.75) * Capacity, Capacity);
         ExpireAtRandom(keys);
         for (var i = 0; i < keys; i += 2) Run("DEL", $"key{i}");
         while (_store.Storage.Checkpoints.CanFreeSpace(_store.State)) _store.Checkpoint();
         Assert.Equal(DiskRoom.Enough, _store.Storage.Budget.Room);
         _store.Restart();
+    }
+
+    /// <returns>The number of keys.</returns>
+    private int GrowUntilRefused(Func<int, string[]> create)
+    {
+        _store.Disk.CapacityBytes = Capacity;
+        var keys = 0;
+        for (; _store.Storage.Budget.Room != DiskRoom.Short; keys++)
+        {
+            Run(create(keys));
+            if (_store.Storage.Budget.Room != DiskRoom.Enough) _store.Checkpoint();
+        }
+
+        return keys;
     }
 
     private void Run(params string[] command)

@@ -10,6 +10,8 @@ internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
 
     protected SimulatedFileSystem Disk => disk;
 
+    public long? FindFreeBytes() => disk.FindFreeBytes();
+
     public IDisposable Lock(string name) => disk.Lock(name);
 
     public IReadOnlyList<string> List() => disk.List();

@@ -118,6 +118,8 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         }
     }
 
+    public long? FindFreeBytes() => CapacityBytes - UsedBytes;
+
     /// <summary>Simulates a process crash. Unsynced writes stay in the page cache.</summary>
     public void Kill()
     {

@@ -3,7 +3,7 @@ namespace AkkaKv.Core.State;
 /// <summary>Counts the keys of one table that are in the same data file, or that wait for the same checkpoint.</summary>
 internal class KeyGroup
 {
-    /// <summary>The longest string that is not <see cref="IsLarge"/>. The work of an entry limits how many of these it changes.</summary>
+    /// <summary>The longest string that is not <see cref="IsLarge"/>. An ordinary entry changes few of these.</summary>
     private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
 
     public long Count { get; private set; }
@@ -13,6 +13,9 @@ internal class KeyGroup
 
     /// <summary>The part of <see cref="Bytes"/> that is in large values.</summary>
     public long LargeBytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that is neither in large values nor in records.</summary>
+    public long LongStringBytes { get; private set; }
 
     /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
     public static bool IsLarge(Item item) =>
@@ -26,6 +29,7 @@ internal class KeyGroup
         Count += sign;
         Bytes += bytes;
         if (IsLarge(item)) LargeBytes += bytes;
+        else if (item.Location.Address.IsObject) LongStringBytes += bytes;
     }
 
     public void AddAll(KeyGroup other)
@@ -33,6 +37,7 @@ internal class KeyGroup
         Count += other.Count;
         Bytes += other.Bytes;
         LargeBytes += other.LargeBytes;
+        LongStringBytes += other.LongStringBytes;
     }
 }
 

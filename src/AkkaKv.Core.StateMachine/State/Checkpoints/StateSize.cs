@@ -7,7 +7,9 @@ namespace AkkaKv.Core.State;
 /// <param name="DirtyBytes">What has changed since the last checkpoint began, and is written by the next.</param>
 /// <param name="LargeBytes">The part of the size that is in large values, see <see cref="KeyGroup.IsLarge"/>.</param>
 /// <param name="DirtyLargeBytes">What is both dirty and large.</param>
-internal readonly record struct StateSize(long Bytes, long DirtyBytes, long LargeBytes = 0, long DirtyLargeBytes = 0)
+/// <param name="CleanLongStringBytes">The <see cref="KeyGroup.LongStringBytes"/> that are not dirty.</param>
+internal readonly record struct StateSize(
+    long Bytes, long DirtyBytes, long LargeBytes = 0, long DirtyLargeBytes = 0, long CleanLongStringBytes = 0)
     : IAdditionOperators<StateSize, StateSize, StateSize>
 {
     /// <summary>What the next checkpoint writes if every large value changes before it.</summary>
@@ -15,7 +17,7 @@ internal readonly record struct StateSize(long Bytes, long DirtyBytes, long Larg
 
     public static StateSize operator +(StateSize left, StateSize right) => new(
         left.Bytes + right.Bytes, left.DirtyBytes + right.DirtyBytes, left.LargeBytes + right.LargeBytes,
-        left.DirtyLargeBytes + right.DirtyLargeBytes);
+        left.DirtyLargeBytes + right.DirtyLargeBytes, left.CleanLongStringBytes + right.CleanLongStringBytes);
 
     /// <summary>Returns this size for keys that a single command can make dirty all together.</summary>
     public StateSize AsLarge() => new(Bytes, DirtyBytes, Bytes, DirtyBytes);

@@ -30,7 +30,8 @@ internal sealed class TableFiles
     /// <summary>The place of a key that has changed since the last capture began.</summary>
     public Place Dirty { get; private set; } = new(1);
 
-    public StateSize Size => new(_all.Bytes, _dirty.Bytes, _all.LargeBytes, _dirty.LargeBytes);
+    public StateSize Size =>
+        new(_all.Bytes, _dirty.Bytes, _all.LargeBytes, _dirty.LargeBytes, _all.LongStringBytes - _dirty.LongStringBytes);
 
     /// <summary>Returns the groups that have a file. For any thread.</summary>
     public List<FileGroup> ListFiles()
