@@ -65,6 +65,9 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         var spare = budget.ReservedBytes - size.DirtyBytes;
         var affordable = Math.Max(spare / 2, spare - options.CheckpointMarginBytes);
         var copiedBytesMax = Math.Min((2L * options.DataFileBytes) + (size.Bytes / CopiedDivisor), affordable);
-        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, IsSpaceLow: budget.Room != DiskRoom.Enough);
+
+        // Dead items give way before they cause a shortage, which would refuse writes.
+        var isSpaceLow = budget.Room != DiskRoom.Enough || budget.FreeBytes < 3 * (size.DirtyBytes + options.CheckpointMarginBytes);
+        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, isSpaceLow);
     }
 }

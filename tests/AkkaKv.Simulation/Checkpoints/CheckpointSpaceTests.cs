@@ -47,6 +47,19 @@ public sealed class CheckpointSpaceTests
     }
 
     [Fact]
+    public void Dead_items_do_not_make_a_disk_short_of_space()
+    {
+        Fill();
+        _store.Disk.CapacityBytes = 2 * _store.State.Size.Bytes;
+        for (var i = 1; i <= 3 * Keys; i++)
+        {
+            Run("SET", $"key{_random.Next(Keys)}", Value);
+            if (i % 80 == 0) _store.Checkpoint();
+            Assert.NotEqual(DiskRoom.Short, _store.Storage.Budget.Room);
+        }
+    }
+
+    [Fact]
     public void Unchanged_keys_are_not_written_again()
     {
         Fill();
