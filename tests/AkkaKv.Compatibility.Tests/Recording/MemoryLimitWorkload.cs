@@ -63,8 +63,10 @@ internal static class MemoryLimitWorkload
         [
             .. Enumerable.Range(0, Keys).Select(static i => new[] { "HGETEX", $"limit:{i}", "EX", "100000", "FIELDS", "1", "a" }),
             ["XREADGROUP", "GROUP", "group", "worker", "STREAMS", "limit:stream", ">"],
-            ["EVAL", "return redis.call('DEL', KEYS[1])", "1", "limit:1"], ["DEL", "limit:filter"],
         ]);
+
+        // The deletions get an entry of their own, so that a snapshot can be taken at the hard limit.
+        client.RequireAll([["EVAL", "return redis.call('DEL', KEYS[1])", "1", "limit:1"], ["DEL", "limit:filter"]]);
     }
 
     /// <summary>The policy evicts the values that are written here, because they expire first.</summary>
