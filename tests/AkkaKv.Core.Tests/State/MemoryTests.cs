@@ -126,7 +126,9 @@ public sealed class MemoryTests
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var state = fill();
         var measured = GC.GetTotalMemory(forceFullCollection: true) - before;
-        return (state.MemoryBytes, measured);
+
+        // The places of the blocks are local, and a small store takes them from the runtime's share.
+        return (state.StoredBytes + state.TableOf(0)!.Files.Places.Bytes, measured);
     }
 
     private static KeyValueState NewState()
