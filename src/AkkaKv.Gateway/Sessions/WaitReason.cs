@@ -40,4 +40,7 @@ internal enum WaitReason : byte
 
     /// <summary>The command waits for a reservation of the memory for clients.</summary>
     Memory,
+
+    /// <summary>The store is new, and its feature level is about to be raised.</summary>
+    Level,
 }
