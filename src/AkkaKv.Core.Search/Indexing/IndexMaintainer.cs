@@ -420,15 +420,18 @@ internal class IndexMaintainer : DerivedState
     }
 
     /// <summary>
-    /// Leaves the largest other member of an index's scan to a later one, so that some indexes are completed if not all have room. The
+    /// Leaves the largest member of an index's scan to a later one, so that the smallest indexes are completed if not all have room. The
     /// last member gives up its saved index, which takes more memory than a build.
     /// </summary>
     private bool TryShrinkScan(LiveIndex index, ref long work)
     {
         var largest = index.Scan?.Members.Where(one => one != index).MaxBy(static one => one.Usage.TotalBytes);
         if (largest is null && !index.UsesFile) return false;
-        work -= _unbuilt.Count;
-        StartOver(largest ?? index);
+        if (largest is null || index.Usage.TotalBytes > largest.Usage.TotalBytes) largest = index;
+        StartOver(largest);
+
+        // An index that leaves must not begin another scan with the room that it has freed. The next Refresh puts it behind the members.
+        work = largest == index ? 0 : work - _unbuilt.Count;
         return true;
     }
 

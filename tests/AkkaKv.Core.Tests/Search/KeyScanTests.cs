@@ -1,4 +1,5 @@
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
@@ -55,6 +56,30 @@ public sealed class KeyScanTests
         indexes.Room = IndexRoom.Unlimited;
         restarted.Settle();
         AssertSameIndexes(store, restarted);
+    }
+
+    [Theory]
+    [InlineData("a", 500_000)]
+    [InlineData("b", 500_000)]
+    [InlineData("c", 500_000)]
+    [InlineData("a", 50_000_000)]
+    [InlineData("b", 50_000_000)]
+    [InlineData("c", 50_000_000)]
+    public void Small_index_is_built_beside_those_that_cannot_fit(string small, long workingBytes)
+    {
+        string[] names = ["a", "b", "c"];
+        var store = new SearchStore([.. names.Select(name => $"FT.CREATE {name} SCHEMA {(name == small ? "n NUMERIC" : "w TEXT")}")]);
+        foreach (var key in Enumerable.Range(0, 300)) store.Do(["HSET", $"k{key}", "n", "1", "w", SearchStore.Words(key * 100, 100)]);
+        store.Settle();
+        var restarted = new SearchStore(store.Log.Copy());
+        var indexes = restarted.Log.State.Indexes;
+        indexes.Workspace.BytesMax = workingBytes;
+        indexes.Room = IndexRoom.Unlimited with { Rebuilt = store.Log.State.Indexes.MemoryBytes / 8 };
+
+        restarted.Settle();
+
+        Assert.Equal(small, TestLog.Text(Assert.Single(indexes.Catalog.All, static listed => listed.Index.IsBuilt).Name));
+        Assert.True(indexes.LacksMemory);
     }
 
     [Fact]
