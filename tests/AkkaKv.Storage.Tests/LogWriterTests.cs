@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage.Tests;
@@ -54,6 +55,29 @@ public sealed class LogWriterTests
         hold.Set();
         _listener.WaitForTicket(1);
         Assert.IsType<DiskReport.Completed>(_listener.WaitForReport());
+    }
+
+    [Fact]
+    public void A_cleanup_that_has_no_descriptor_to_list_the_directory_is_left_to_the_next()
+    {
+        using var storage = Records.Open(_disk);
+        using var listings = new SemaphoreSlim(0);
+        var attempts = 0;
+        _disk.Inject = operation =>
+        {
+            if (operation.Call != FileCall.List) return default;
+            listings.Release();
+            return Interlocked.Increment(ref attempts) == 1
+                ? throw new StorageFailureException(OsFileSystem.ListOperation, _disk.Root, NativeFile.TooManyFiles)
+                : default;
+        };
+        using var writer = new LogWriter(storage, _listener);
+        Assert.True(listings.Wait(TestTimeout));
+
+        writer.Enqueue([Ticketed(Records.Promise(3))]);
+
+        Assert.True(listings.Wait(TestTimeout));
+        _listener.WaitForTicket(1);
     }
 
     [Fact]

@@ -7,6 +7,9 @@ namespace AkkaKv.Storage.FileSystem;
 /// <summary>The data directory on Linux, accessed through system calls.</summary>
 internal sealed class OsFileSystem : IFileSystem
 {
+    /// <summary>The <see cref="StorageFailureException.Operation"/> of a <see cref="List"/> that lacked a file descriptor.</summary>
+    public const string ListOperation = "opendir";
+
     private const int TruncateStepBytes = 4 * 1024 * 1024;
 
     private readonly string _root;
@@ -65,7 +68,7 @@ internal sealed class OsFileSystem : IFileSystem
         catch (IOException exception) when (exception.HResult is NativeFile.TooManyFiles or NativeFile.TooManyFilesInSystem)
         {
             // A lack of file descriptors is temporary. A supervisor restarts the server after a failure, but not after a refusal.
-            throw new StorageFailureException("opendir", _root, exception.HResult);
+            throw new StorageFailureException(ListOperation, _root, exception.HResult);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Wal;
 
@@ -342,12 +343,24 @@ internal sealed class LogWriter : IDisposable
     {
         try
         {
-            while (WaitForCleanupRequest())
-                ReportDiskSpace(isFull: null, _storage.CleanUp(PauseCleanup));
+            while (WaitForCleanupRequest()) CleanUp();
         }
         catch (Exception failure)
         {
             Fail(failure);
+        }
+    }
+
+    private void CleanUp()
+    {
+        try
+        {
+            ReportDiskSpace(isFull: null, _storage.CleanUp(PauseCleanup));
+        }
+        catch (StorageFailureException failure) when (failure.Operation == OsFileSystem.ListOperation)
+        {
+            // The directory is listed only between complete steps, so the next cleanup can do the rest. Any other call that lacks a
+            // descriptor is fatal: a segment may have been forgotten but not deleted, and deleting its successor would leave a gap.
         }
     }
 
