@@ -27,6 +27,7 @@ internal sealed class StorageLoader : IAsyncDisposable
     private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself, LoadProgress progress)
     {
         _progress = progress;
+        Files = files;
         Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
         Origins = new("the origin of the store", origin => OriginFile.Write(files, _storage!.Identity.StoreId, origin));
         Proofs = new("the list of servers that have run", members => ProofFile.Write(files, members));
@@ -34,6 +35,9 @@ internal sealed class StorageLoader : IAsyncDisposable
             () => Open(files, options, mayBootstrapItself), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
     }
+
+    /// <summary>The storage's directory.</summary>
+    public IFileSystem Files { get; }
 
     /// <summary>Writes the roster file of the storage's directory.</summary>
     public SideFileWriter<Roster> Rosters { get; }

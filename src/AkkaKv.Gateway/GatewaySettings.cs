@@ -158,6 +158,9 @@ internal sealed record GatewaySettings
     /// <summary>The directory in which search indexes are saved; null to build them at every start.</summary>
     public string? IndexDirectory { get; init; }
 
+    /// <summary>Returns the free space of the data directory's disk; null if it is unknown. No graph or index is saved then.</summary>
+    public Func<long?> FindFreeBytes { get; init; } = static () => null;
+
     /// <summary>Identifies the program. Another build does not load its saved indexes.</summary>
     public ulong Build { get; init; }
 

@@ -278,6 +278,9 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         }
     }
 
+    /// <summary>Returns the free space of the data directory's disk; null if it is unknown, or if the storage is closed.</summary>
+    internal long? FindFreeBytes() => _opening?.Files.FindFreeBytes();
+
     internal void OnRosterCommitted(Roster roster)
     {
         var previous = _servers;

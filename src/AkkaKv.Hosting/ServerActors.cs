@@ -141,6 +141,7 @@ internal sealed class ServerActors
             UsersFile = options.UsersFile.Length == 0 ? null : options.UsersFile,
             GraphDirectory = Path.Combine(options.DataDirectory, "graphs"),
             IndexDirectory = Path.Combine(options.DataDirectory, "indexes"),
+            FindFreeBytes = store.FindFreeBytes,
             Build = options.Replication.Build,
             Certificate = options.Tls.Clients ? store.Certificate : null,
             RequiresClientCertificates = options.Tls.ClientCertificates,

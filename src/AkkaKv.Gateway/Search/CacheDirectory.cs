@@ -5,7 +5,8 @@ namespace AkkaKv.Gateway.Search;
 /// <summary>The directory of a server's saved graphs, or of its saved indexes. It is created for the first file.</summary>
 /// <param name="contents">What the files hold, for a warning.</param>
 /// <param name="warn">Reports a failure.</param>
-internal sealed class CacheDirectory(string path, string extension, string contents, Action<string> warn) : ICacheFiles
+internal sealed class CacheDirectory(string path, string extension, string contents, Func<long?> findFreeBytes, Action<string> warn)
+    : ICacheFiles
 {
     /// <summary>A file is only saved if it leaves this much space, and its own length once more, to the log and the snapshots.</summary>
     public const long FreeBytesMin = 256 * 1024 * 1024;
@@ -20,22 +21,14 @@ internal sealed class CacheDirectory(string path, string extension, string conte
 
     private volatile bool _isClosed;
 
-    public static CacheDirectory OfGraphs(string path, Action<string> warn) => new(path, ".hnsw", "vector graphs", warn);
+    public static CacheDirectory OfGraphs(string path, Func<long?> findFreeBytes, Action<string> warn) =>
+        new(path, ".hnsw", "vector graphs", findFreeBytes, warn);
 
-    public static CacheDirectory OfIndexes(string path, Action<string> warn) => new(path, ".index", "search indexes", warn);
+    public static CacheDirectory OfIndexes(string path, Func<long?> findFreeBytes, Action<string> warn) =>
+        new(path, ".index", "search indexes", findFreeBytes, warn);
 
     /// <summary>Returns the free space of the disk; null if it is unknown.</summary>
-    public long? FindFreeBytes()
-    {
-        try
-        {
-            return new DriveInfo(Path.GetFullPath(Directory.Exists(path) ? path : Path.Combine(path, ".."))).AvailableFreeSpace;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public long? FindFreeBytes() => findFreeBytes();
 
     /// <summary>Makes a running read or write, and all later ones, throw <see cref="OperationCanceledException"/>. Thread-safe.</summary>
     public void Close() => _isClosed = true;

@@ -18,7 +18,7 @@ internal sealed class SearchService
     public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, ILoggingAdapter log)
     {
         var started = settings.Time.GetTimestamp();
-        var files = settings.GraphDirectory is { } path ? CacheDirectory.OfGraphs(path, Warn) : null;
+        var files = settings.GraphDirectory is { } path ? CacheDirectory.OfGraphs(path, settings.FindFreeBytes, Warn) : null;
         Cursors = new CursorTable(new TableCharge(memory, settings.LargeReadLimits.MemoryBytes / 4));
         Graphs = new GraphCache(GraphThresholds.Default, files, settings.Heap);
         Parts = new PartMemory(memory, settings.LargeReadLimits.MemoryBytes);
@@ -30,7 +30,7 @@ internal sealed class SearchService
         _view = view;
         _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);
         if (settings.IndexDirectory is { } indexes)
-            _saver = new IndexSaver(settings, view, CacheDirectory.OfIndexes(indexes, Warn), log);
+            _saver = new IndexSaver(settings, view, CacheDirectory.OfIndexes(indexes, settings.FindFreeBytes, Warn), log);
 
         void Warn(string problem) => log.Warning("{0}", problem);
     }

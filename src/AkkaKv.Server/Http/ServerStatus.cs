@@ -47,7 +47,7 @@ internal static class ServerStatus
             ["dataMax"] = status.Memory.Max,
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
-            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
+            ["disk"] = DescribeDisk(options.DataDirectory, store.FindFreeBytes() ?? 0, isFull: status.Room <= DiskRoom.Short),
             ["storage"] = Describe(statistics.Storage, status.Snapshot),
             ["clients"] = statistics.Gateway.Clients,
             ["commands"] = statistics.Gateway.Commands,
@@ -86,18 +86,17 @@ internal static class ServerStatus
     private static JsonObject? Describe((long Done, long Total) progress) =>
         progress.Total == 0 ? null : new() { ["done"] = progress.Done, ["total"] = progress.Total };
 
-    private static JsonObject DescribeDisk(string directory, bool isFull)
+    private static JsonObject DescribeDisk(string directory, long free, bool isFull)
     {
-        var (used, free) = (0L, 0L);
+        var used = 0L;
         try
         {
-            free = new DriveInfo(directory).AvailableFreeSpace;
             used = new DirectoryInfo(directory).EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true })
                 .Sum(static file => file.Length);
         }
         catch (IOException)
         {
-            // A file was deleted meanwhile, or the directory does not exist yet. The next poll corrects the values.
+            // A file was deleted meanwhile, or the directory does not exist yet. The next poll corrects the value.
         }
 
         return new JsonObject { ["used"] = used, ["free"] = free, ["isFull"] = isFull };

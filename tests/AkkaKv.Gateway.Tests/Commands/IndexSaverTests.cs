@@ -19,7 +19,7 @@ public sealed class IndexSaverTests
     public void File_is_replaced_only_by_a_complete_one()
     {
         using var folder = new TemporaryFolder();
-        var files = CacheDirectory.OfIndexes(folder.At("indexes"), static _ => { });
+        var files = CacheDirectory.OfIndexes(folder.At("indexes"), static () => 1L << 30, static _ => { });
         Assert.NotNull(files.FindFreeBytes());
 
         Assert.True(files.TryWrite("a", bytes: 1, static output => output.WriteByte(1)));

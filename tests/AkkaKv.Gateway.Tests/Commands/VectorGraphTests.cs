@@ -16,7 +16,8 @@ public sealed class VectorGraphTests : IDisposable
     [Fact]
     public async Task Server_builds_and_saves_a_graph_and_frees_it_with_the_index()
     {
-        using var fixture = new GatewayFixture(settings => settings with { GraphDirectory = _folder.At("graphs") });
+        using var fixture = new GatewayFixture(
+            settings => settings with { GraphDirectory = _folder.At("graphs"), FindFreeBytes = FreeBytes });
         using var client = new ProcessorClient(fixture.Context);
         Create(client);
         Add(client, from: 0, count: 2100);
@@ -62,8 +63,8 @@ public sealed class VectorGraphTests : IDisposable
     {
         var warnings = new List<string>();
         File.WriteAllText(_folder.At("file"), "");
-        var blocked = CacheDirectory.OfGraphs(_folder.At("file"), warnings.Add);
-        var full = CacheDirectory.OfGraphs(_folder.At("graphs"), warnings.Add);
+        var blocked = CacheDirectory.OfGraphs(_folder.At("file"), FreeBytes, warnings.Add);
+        var full = CacheDirectory.OfGraphs(_folder.At("graphs"), FreeBytes, warnings.Add);
 
         Assert.False(blocked.TryWrite("1", bytes: 1, static output => output.WriteByte(1)));
         Assert.False(full.TryWrite("1", bytes: 1L << 60, static output => output.WriteByte(1)));
@@ -77,7 +78,7 @@ public sealed class VectorGraphTests : IDisposable
     [Fact]
     public void Closing_the_directory_ends_a_save_and_a_load_and_keeps_only_complete_files()
     {
-        var (directory, piece, written) = (CacheDirectory.OfGraphs(_folder.At("graphs"), Assert.Fail), new byte[1_000], 0);
+        var (directory, piece, written) = (CacheDirectory.OfGraphs(_folder.At("graphs"), FreeBytes, Assert.Fail), new byte[1_000], 0);
         void WriteMegabytes(Stream output)
         {
             for (written = 0; written < 4_000_000; written += piece.Length) output.Write(piece.AsSpan());
@@ -95,6 +96,8 @@ public sealed class VectorGraphTests : IDisposable
         Assert.InRange(written, 0, 1_000_000);
         Assert.Equal(["1"], directory.List());
     }
+
+    private static long? FreeBytes() => 1L << 30;
 
     private static string VectorOf(int number) => Encoding.Latin1.GetString(BitConverter.GetBytes((float)number));
 

@@ -95,6 +95,7 @@ internal static partial class HttpChecks
             (1, 1, true, "leader", 1L), ((int)cluster["self"]!, (int)server["id"]!, (bool)server["ready"]!, (string)server["state"]!,
                 (long)server["keys"]!));
         Assert.True((long)server["storage"]!["reserve"]! > 0);
+        Assert.True((long)server["disk"]!["free"]! > 0);
         Assert.Null(server["storage"]!["load"]);
         Assert.Contains(
             server["events"]!.AsArray(), logged => ((string)logged![2]!).StartsWith("This server now leads", StringComparison.Ordinal));
