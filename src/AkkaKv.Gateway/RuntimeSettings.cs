@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 

@@ -3,6 +3,7 @@ using Akka.Event;
 using AkkaKv.Actors;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Hosting;
 

@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Actors;
 
@@ -99,9 +100,10 @@ internal sealed class SecureTransport : Transport
             try
             {
                 var socket = await listener.AcceptAsync().ConfigureAwait(false);
+                var pendingMax = OpenFileLimit.IsReserved(socket) ? OpenFileLimit.ReservedHandshakesMax : PendingHandshakesMax;
                 lock (_lock)
                 {
-                    if (_pendingHandshakes.Count == PendingHandshakesMax)
+                    while (_pendingHandshakes.Count >= pendingMax)
                     {
                         _pendingHandshakes[0].Dispose();
                         _pendingHandshakes.RemoveAt(0);

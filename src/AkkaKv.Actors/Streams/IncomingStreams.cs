@@ -196,6 +196,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     /// <inheritdoc/>
     public override void OnFailure(Exception failure) => Log.Error(failure, "A stream could not be accepted");
 
+    /// <summary>Accepts a connection. Returns true if another may be accepted in the same event.</summary>
     private bool TryAccept()
     {
         Socket? socket = null;
@@ -212,12 +213,15 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
             return socket is not null;
         }
 
-        if (_pendingHandshakes.Count >= PendingHandshakesMax)
+        var isReserved = OpenFileLimit.IsReserved(socket);
+        while (_pendingHandshakes.Count >= (isReserved ? OpenFileLimit.ReservedHandshakesMax : PendingHandshakesMax))
             _pendingHandshakes[0].Dispose();
         var stream = new IncomingStream(this, socket);
         _pendingHandshakes.Add(stream);
         Loop.ScheduleTimer(stream, EventLoop.Clock + GreetingTimeoutMilliseconds);
-        return true;
+
+        // Under the lower limit, further accepts could evict this connection before its greeting is read.
+        return !isReserved;
     }
 
     /// <summary>

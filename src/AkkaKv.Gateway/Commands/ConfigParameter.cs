@@ -5,6 +5,7 @@ using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Search;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
+using AkkaKv.Polling;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using AkkaKv.Gateway;
 using AkkaKv.Hosting;
+using AkkaKv.Polling;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;

@@ -1,5 +1,6 @@
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Polling;
 using Microsoft.AspNetCore.Connections;
 
 namespace AkkaKv.Server.Http;

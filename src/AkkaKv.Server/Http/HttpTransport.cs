@@ -1,5 +1,5 @@
 using System.Net;
-using AkkaKv.Gateway;
+using AkkaKv.Polling;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

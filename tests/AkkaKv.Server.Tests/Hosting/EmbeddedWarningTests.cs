@@ -1,6 +1,6 @@
 using Akka.Hosting;
-using AkkaKv.Gateway;
 using AkkaKv.Hosting;
+using AkkaKv.Polling;
 using AkkaKv.Server.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -8,6 +8,10 @@ public sealed class OpenFileLimitTests : ProcessTestBase
 {
     private const int HardLimit = 800, Admitted = 400;
 
+    /// <summary>The inherited descriptors stand for those of an application, of another server, or of a burst of connections.</summary>
+    private static readonly string[] InheritingShell =
+        ["bash", "-c", "for i in {1..420}; do exec {file}</dev/null; done; exec \"$@\"", "bash"];
+
     [SkippableFact]
     public async Task Clients_get_the_hard_limit_less_what_the_storage_needs()
     {
@@ -52,10 +56,7 @@ public sealed class OpenFileLimitTests : ProcessTestBase
     public async Task Idle_TLS_and_HTTP_connections_leave_what_the_storage_needs(bool isHttp)
     {
         var certificates = Own(new CertificateFolder());
-        var (certificate, key) = certificates.Write("kv1");
-        var server = (await StartLimitedAsync($$"""
-            tls { certificate-file = "{{certificate}}", key-file = "{{key}}", ca-file = "{{certificates.AuthorityFile}}", clients = on }
-            """))[1];
+        var server = (await StartLimitedAsync($"{TlsSettings(certificates)}, tls.clients = on"))[1];
         using var writer = new RawClient(new(IPAddress.Loopback, server.ClientPort), certificates.ClientOptions());
 
         // The log needs new segments meanwhile.
@@ -69,12 +70,10 @@ public sealed class OpenFileLimitTests : ProcessTestBase
         Assert.True(await server.IsReadyAsync());
     }
 
-    /// <summary>The inherited descriptors stand for those of an application, of another server, or of a burst of connections.</summary>
     [SkippableFact]
     public async Task Connections_leave_the_last_descriptors_whoever_has_the_others()
     {
-        string[] shell = ["bash", "-c", "for i in {1..420}; do exec {file}</dev/null; done; exec \"$@\"", "bash"];
-        var server = (await StartLimitedAsync("", shell))[1];
+        var server = (await StartLimitedAsync("", InheritingShell))[1];
         using var writer = server.Connect();
         var http = new IPEndPoint(IPAddress.Loopback, server.Ports.Http);
 
@@ -94,6 +93,30 @@ public sealed class OpenFileLimitTests : ProcessTestBase
     }
 
     [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Ports_between_servers_leave_the_last_descriptors_and_still_answer_a_handshake(bool isClusterPort)
+    {
+        var certificates = Own(new CertificateFolder());
+        var server = (await StartLimitedAsync(TlsSettings(certificates), InheritingShell))[1];
+        var port = isClusterPort ? server.Ports.Cluster : server.Ports.Stream;
+        await Wait.UntilAsync(() => Task.FromResult(TryHandshake())); // The runtime opens files for the first handshake.
+        for (var i = 0; i < Admitted; i++)
+            Own(server.Connect());
+        Assert.Equal("-ERR max number of clients reached\r\n", Own(server.Connect()).ReadToEnd());
+
+        for (var i = 0; i < 40; i++)
+            Own(new RawClient(port));
+
+        // Connections are accepted in order. A starved machine may exceed the time for a handshake.
+        await Wait.UntilAsync(() => Task.FromResult(TryHandshake()));
+        Assert.InRange(CountDescriptors(server), 0, HardLimit - 15);
+
+        bool TryHandshake() =>
+            Record.Exception(() => Own(new RawClient(new(IPAddress.Loopback, port), certificates.ClientOptions()))) is null;
+    }
+
+    [SkippableTheory]
     [InlineData("EMFILE", ExitCode.RuntimeFailure, "opendir failed")]
     [InlineData("ENFILE", ExitCode.RuntimeFailure, "opendir failed")]
     [InlineData("EACCES", ExitCode.BadConfiguration, "cannot be read")]
@@ -108,6 +131,12 @@ public sealed class OpenFileLimitTests : ProcessTestBase
 
         Assert.Equal(exitCode, await server.WaitForExitAsync());
         Assert.Contains(reason, server.Process.Output, StringComparison.Ordinal);
+    }
+
+    private static string TlsSettings(CertificateFolder certificates)
+    {
+        var (certificate, key) = certificates.Write("kv1");
+        return $$"""tls { certificate-file = "{{certificate}}", key-file = "{{key}}", ca-file = "{{certificates.AuthorityFile}}" }""";
     }
 
     private static int CountDescriptors(ServerUnderTest server) => Directory.GetFileSystemEntries($"/proc/{server.Process.Id}/fd").Length;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace AkkaKv.Gateway;
+namespace AkkaKv.Polling;
 
 /// <summary>
 /// Divides the files that this process may have open. <see cref="IsReserved"/> keeps some for the storage, which fails without them. The
@@ -8,6 +8,11 @@ namespace AkkaKv.Gateway;
 /// </summary>
 internal static class OpenFileLimit
 {
+    /// <summary>
+    /// The reserved descriptors that a port between servers may give to unidentified connections. With none, clients could lock out a peer.
+    /// </summary>
+    public const int ReservedHandshakesMax = ReservedFiles / 4;
+
     /// <summary>The descriptors for the storage, peers and the runtime.</summary>
     private const int OwnFiles = 300;
 
@@ -27,7 +32,7 @@ internal static class OpenFileLimit
     public static int ClientsMax => Current == int.MaxValue ? Current : Math.Max(1, Current - OwnFiles - (2 * SpareConnections));
 
     /// <summary>
-    /// Returns true if an accepted socket must be closed before the next is accepted. The kernel assigns the lowest free descriptor, so its
+    /// Returns true if a client's socket must be closed before the next is accepted. The kernel assigns the lowest free descriptor, so its
     /// number accounts for the whole process: connections that await their admission, other servers, and an application's files.
     /// </summary>
     public static bool IsReserved(Socket socket) => socket.SafeHandle.DangerousGetHandle() >= Current - ReservedFiles;
