@@ -352,13 +352,16 @@ internal sealed class ReplicaStorage : IDisposable
         return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
     }
 
-    /// <summary>Throttles a snapshot, unless it falls behind the log, or writes need the space that it frees.</summary>
+    /// <summary>
+    /// Throttles a snapshot until the log has grown by half a segment, or writes need the space that it frees. The log that is written
+    /// meanwhile stays on disk until the next snapshot, and a restart replays it.
+    /// </summary>
     private IoThrottle CreateSnapshotThrottle()
     {
-        var pace = new SnapshotPace(Log.Written, freeLogBytes: _segmentBytes);
+        var hurriesAt = Log.Written + (_segmentBytes / 2);
         return new IoThrottle(time =>
         {
-            if (pace.MayPauseAfterChunk(Log.Written) && !Budget.IsSnapshotAwaited) Thread.Sleep(time);
+            if (Log.Written < hurriesAt && !Budget.IsSnapshotAwaited) Thread.Sleep(time);
         });
     }
 

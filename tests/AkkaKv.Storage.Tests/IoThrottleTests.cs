@@ -39,16 +39,6 @@ public sealed class IoThrottleTests
         Assert.Equal(4, pauses);
     }
 
-    [Fact]
-    public void Snapshot_pauses_only_while_it_is_ahead_of_the_log()
-    {
-        const int Start = 5_000_000, Free = 1_000_000, PerChunk = IoThrottle.ChunkBytes / 4;
-        var pace = new SnapshotPace(Start, Free);
-        Assert.True(pace.MayPauseAfterChunk(Start + Free + PerChunk));
-        Assert.False(pace.MayPauseAfterChunk(Start + Free + (3 * PerChunk)));
-        Assert.True(pace.MayPauseAfterChunk(Start + Free + (3 * PerChunk)));
-    }
-
     private static void Write(SnapshotFileWriter writer)
     {
         using (writer)

@@ -38,12 +38,29 @@ public sealed class CheckpointSpaceTests
             for (var i = 0; i < 100; i++) _store.Do("SET", $"key{_random.Next(busyKeys) * (Keys / busyKeys)}", Value);
             _store.Checkpoint();
             written += _store.Storage.SnapshotSize.WrittenBytes - _store.Storage.SnapshotSize.OwnBytes;
-            Assert.InRange(_store.Storage.SnapshotSize.DataFileBytes, _store.State.Size.Bytes, 1.76 * _store.State.Size.Bytes);
+            Assert.InRange(_store.Storage.SnapshotSize.DataFileBytes, Keys * Value.Length, 1.71 * _store.State.Size.Bytes);
         }
 
         Assert.InRange(written, 1, writtenPerByteMax * rounds * 100 * _store.State.Size.Bytes / Keys);
         Assert.InRange(_store.Storage.Budget.ReservedBytes, Options.CheckpointMarginBytes, _store.State.Size.Bytes / 4);
         _store.Restart();
+    }
+
+    [Fact]
+    public void A_small_store_keeps_more_dead_items_and_writes_less()
+    {
+        const int Few = Keys / 3, Rounds = 60, PerRound = Few / 10;
+        Fill(Few);
+        var written = 0L;
+        for (var round = 0; round < Rounds; round++)
+        {
+            for (var i = 0; i < PerRound; i++) _store.Do("SET", $"key{_random.Next(Few)}", Value);
+            _store.Checkpoint();
+            written += _store.Storage.SnapshotSize.WrittenBytes - _store.Storage.SnapshotSize.OwnBytes;
+        }
+
+        Assert.InRange(_store.Storage.SnapshotSize.DataFileBytes, 2.5 * _store.State.Size.Bytes, 2.76 * _store.State.Size.Bytes);
+        Assert.InRange(written, 1, 1.05 * Rounds * PerRound * _store.State.Size.Bytes / Few);
     }
 
     [Fact]

@@ -15,8 +15,12 @@ internal sealed class CleaningPlan
     /// <summary>A file is cleaned only if its live bytes are at most this many times its dead ones, so cleaning always ends.</summary>
     public const int CopiedPerFreedMax = 15;
 
-    /// <summary>The dead bytes that stay for each live one. Uniform overwrites then write each value 1.4 times.</summary>
-    private const double DeadPerLiveMax = 0.75;
+    /// <summary>The dead bytes that stay for each live one. Uniform overwrites then write each value 1.5 times.</summary>
+    private const double DeadPerLiveMax = 0.7;
+
+    /// <summary>The same while they fill at most <see cref="DeadFilesMax"/> files. Each value is then written 1.1 times.</summary>
+    private const double CheapDeadPerLiveMax = 1.75;
+    private const int DeadFilesMax = 40;
 
     /// <summary>A file is small if it has less than a full one divided by this number.</summary>
     private const int SmallDivisor = 4;
@@ -36,7 +40,7 @@ internal sealed class CleaningPlan
         var files = tables.SelectMany(static files => files).ToList();
         foreach (var file in files.Where(file => file.Count == 0 || !isIntact(file.Id))) Replace(file);
 
-        var deadBytesMax = limits.IsSpaceLow ? 0 : DeadPerLiveMax * state.Size.Bytes;
+        var deadBytesMax = limits.IsSpaceLow ? 0 : DeadBytesMaxBeside(state.Size.Bytes);
         var deadBytes = files.Sum(static file => file.DeadBytes);
         foreach (var file in files.Where(IsWorthCleaning).OrderBy(static file => (double)file.Bytes / file.ItemBytes))
             if (deadBytes - FreedBytes > deadBytesMax) ReplaceWithinLimit(file);
@@ -69,6 +73,9 @@ internal sealed class CleaningPlan
     public bool Replaces(FileGroup file) => _isReplaced.ContainsKey(file);
 
     private static bool IsWorthCleaning(FileGroup file) => file.Bytes <= CopiedPerFreedMax * file.DeadBytes;
+
+    private double DeadBytesMaxBeside(long liveBytes) =>
+        Math.Clamp(DeadFilesMax * FileBytesMax, DeadPerLiveMax * liveBytes, CheapDeadPerLiveMax * liveBytes);
 
     private bool IsSmall(FileGroup file) =>
         file.ItemBytes < FileBytesMax / SmallDivisor && file.ItemCount < DataFile.CountMax / SmallDivisor;
