@@ -31,6 +31,6 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
     {
         var current = storage.Log.Base.Index;
         return state.Tables.SelectMany(static found => found.Table.Files.ListFiles())
-            .Where(file => file.Length > 0 && file.Id.Checkpoint <= current).Sum(static file => file.Length - file.DeadBytes);
+            .Where(file => file.Length > 0 && file.Id.Checkpoint <= current).Sum(static file => file.LiveLength);
     }
 }

@@ -88,11 +88,11 @@ internal sealed class Checkpoint
         while (!table.IsClosed)
         {
             if (!table.TryTake(items)) continue;
-            var encoder = new DataFileEncoder(writer);
+            var encoder = new DataFileEncoder(table.Database, writer);
             do items.ForEach(encoder.Add);
             while (table.TryTake(items));
-            encoder.Flush();
-            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length);
+            var keysOffset = encoder.Complete();
+            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset);
             writer.Complete(file, encoder.Digest);
             yield return file;
         }

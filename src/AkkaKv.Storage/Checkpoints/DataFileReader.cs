@@ -43,21 +43,15 @@ internal sealed class DataFileReader : IDisposable
 
     /// <summary>Reads the whole file.</summary>
     /// <param name="decoder">Receives the content; null to verify only the hash.</param>
-    /// <param name="onChunk">Gets the length of each chunk that has been read. It may pause or cancel the work.</param>
+    /// <param name="onChunk">Gets the progress in bytes after each read. It may pause or cancel the work.</param>
     public void ReadAll(DataFileDecoder? decoder, Action<int>? onChunk = null)
     {
         var buffer = ArrayPool<byte>.Shared.Rent((int)Math.Min(IoThrottle.ChunkBytes, _expected.Length));
         try
         {
-            for (var offset = 0L; offset < _expected.Length; offset += IoThrottle.ChunkBytes)
-            {
-                var chunk = buffer.AsSpan(0, (int)Math.Min(IoThrottle.ChunkBytes, _expected.Length - offset));
-                Read(offset, chunk);
-                decoder?.Append(chunk);
-                onChunk?.Invoke(chunk.Length);
-            }
-
-            decoder?.Complete();
+            decoder?.Read(ReadChunk);
+            while (_expected.Length - _hashedBytes is > 0 and var rest)
+                ReadChunk(_hashedBytes, buffer.AsSpan(0, (int)Math.Min(IoThrottle.ChunkBytes, rest)));
         }
         catch (SnapshotDamagedException damage)
         {
@@ -66,6 +60,13 @@ internal sealed class DataFileReader : IDisposable
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
+        }
+
+        void ReadChunk(long offset, Span<byte> chunk)
+        {
+            var before = _hashedBytes;
+            Read(offset, chunk);
+            onChunk?.Invoke((int)(_hashedBytes - before));
         }
     }
 

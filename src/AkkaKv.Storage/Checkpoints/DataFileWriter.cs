@@ -22,7 +22,15 @@ internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk
     public long Length { get; private set; }
 
     /// <summary>The hash of the current file.</summary>
-    public ulong Hash => _hash.GetCurrentHashAsUInt64();
+    public ulong Hash
+    {
+        get
+        {
+            var hash = _hash.Clone();
+            hash.Append(_buffer.WrittenSpan);
+            return hash.GetCurrentHashAsUInt64();
+        }
+    }
 
     /// <summary>The bytes that all files take on disk so far. For any thread.</summary>
     public long TotalBytes => Volatile.Read(ref _totalBytes);
@@ -34,7 +42,6 @@ internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk
     public void Advance(int count)
     {
         _buffer.Advance(count);
-        _hash.Append(_buffer.WrittenSpan[^count..]);
         Length += count;
         if (_buffer.WrittenCount >= IoThrottle.ChunkBytes) Flush();
     }
@@ -76,6 +83,7 @@ internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk
         if (_file is null) directory.Reserve.RunWithReserve(() => _file = directory.CreateTemporary());
         directory.Reserve.Write(_file!, Length - _buffer.WrittenCount, _buffer.WrittenSpan);
         Volatile.Write(ref _totalBytes, _totalBytes + _buffer.WrittenCount);
+        _hash.Append(_buffer.WrittenSpan);
         _buffer.ResetWrittenCount();
         _file!.Sync();
         onChunk();

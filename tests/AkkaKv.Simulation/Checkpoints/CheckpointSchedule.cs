@@ -59,7 +59,7 @@ internal sealed class CheckpointSchedule
         switch (_random.Next(100))
         {
             case < 25: _store.Apply(writer => RandomCommands.Write(writer, _commands.Next(), _random.Pick([0, 0, 0, 1]))); break;
-            case < 55: _store.Do("SET", key, new string('v', _random.Pick([3, 40, 41, 100]))); break;
+            case < 55: _store.Do("SET", key, new string('v', _random.Pick([3, 40, 41, 130, 200]))); break;
             case < 62: _store.Do("DEL", key); break;
             case < 68: _store.Do("SETRANGE", key, "1", $"{_random.Next(10)}"); break;
             case < 74: _store.Do("PEXPIRE", key, $"{_random.Next(1, 2_000)}"); break;

@@ -53,6 +53,9 @@ internal sealed class FileGroup(ushort number) : KeyGroup
 
     public long Length { get; set; }
 
+    /// <inheritdoc cref="DataFile.KeysOffset"/>
+    public long KeysOffset { get; set; }
+
     /// <inheritdoc cref="DataFile.Count"/>
     public int ItemCount { get; set; }
 
@@ -60,6 +63,9 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     public long ItemBytes { get; set; }
 
     public long DeadBytes => Count == ItemCount ? 0 : ItemBytes - Bytes;
+
+    /// <summary>The share of <see cref="Length"/> that the live items have.</summary>
+    public long LiveLength => Length - (long)((double)DeadBytes / ItemBytes * Length);
 
     public bool IsLive(int entry) => entry / 8 < _live.Length && (_live[entry / 8] & (1 << (entry % 8))) != 0;
 
@@ -76,7 +82,7 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     {
         var live = new byte[DataFile.BitmapBytesOf(ItemCount)];
         _live.AsSpan(0, Math.Min(_live.Length, live.Length)).CopyTo(live);
-        return new DataFile(database, Id, Length, ItemCount, ItemBytes, live);
+        return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live);
     }
 
     /// <summary>Describes the file for the checkpoint that has written it, in which all of its items are live.</summary>

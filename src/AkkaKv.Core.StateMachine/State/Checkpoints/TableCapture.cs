@@ -109,12 +109,12 @@ internal sealed class TableCapture : ITableReader
     }
 
     /// <summary>Records that the items since the last call have become a file.</summary>
-    public DataFile EndFile(DataFileId id, long length)
+    public DataFile EndFile(DataFileId id, long length, long keysOffset)
     {
         lock (_files.Gate)
         {
             var file = _file!;
-            (file.Id, file.Length, _file) = (id, length, null);
+            (file.Id, file.Length, file.KeysOffset, _file) = (id, length, keysOffset, null);
             return file.DescribeAsNew(Database);
         }
     }

@@ -28,6 +28,14 @@ internal sealed class BlockTail(int length, byte[]? array, int offset = 0)
     /// <summary>The bytes, or their summary if they are discarded. Both have the same <see cref="StateDigest"/>.</summary>
     public ReadOnlyMemory<byte> Content => array?.AsMemory(offset, length) ?? Summarize(length, _checksum);
 
+    /// <summary>Creates a tail whose array, if it has one, begins with other bytes.</summary>
+    public static BlockTail After(ReadOnlySpan<byte> prefix, int length, bool keepsBytes)
+    {
+        var array = keepsBytes ? GC.AllocateUninitializedArray<byte>(prefix.Length + length) : null;
+        if (array is not null) prefix.CopyTo(array);
+        return new BlockTail(length, array, prefix.Length);
+    }
+
     /// <summary>Returns the few bytes that stand for a long value in a digest.</summary>
     public static byte[] Summarize(long length, uint checksum)
     {

@@ -8,10 +8,8 @@ internal sealed class SnapshotBlockReader(ISnapshotBlocks target)
     /// <summary>A long value gets its array once this fraction of its block has arrived, so a header alone allocates nothing.</summary>
     private const int TrustedFactor = 128;
 
-    private const int BufferBytesMin = 2 * SnapshotFormat.BlockBytesTarget;
-
     /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
-    private byte[] _buffer = new byte[BufferBytesMin];
+    private byte[] _buffer = [];
     private int _bufferLength;
     private long _offset;
 

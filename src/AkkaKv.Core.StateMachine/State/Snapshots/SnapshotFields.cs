@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>Takes fixed-length numbers from the front of a snapshot block. The caller has checked its length.</summary>
+/// <summary>Takes numbers from the front of a snapshot block. For one of a fixed length, the caller has checked that it is there.</summary>
 internal static class SnapshotFields
 {
     public static byte TakeByte(this ref ReadOnlySpan<byte> rest)
@@ -17,6 +17,14 @@ internal static class SnapshotFields
         var value = BinaryPrimitives.ReadInt32LittleEndian(rest);
         rest = rest[sizeof(int)..];
         return value;
+    }
+
+    /// <summary>Takes a varint. Returns false if it is malformed, or does not fit.</summary>
+    public static bool TryTakeCount(this ref ReadOnlySpan<byte> rest, out int count)
+    {
+        var isValid = Varint.TryRead(ref rest, out var number) && number <= int.MaxValue;
+        count = isValid ? (int)number : 0;
+        return isValid;
     }
 
     public static long TakeInt64(this ref ReadOnlySpan<byte> rest)

@@ -31,8 +31,8 @@ namespace AkkaKv.Core.State;
 /// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)...
 /// Database   number u8                                                       for the following items, ascending; omitted for 0;
 ///                                                                            16 holds scripts; 17 to 33 are the staging area
-/// DataFile   database u8, checkpoint i64, hash u64, length i64, items i32, their bytes i64, one bit per item that is set if it is live
-///                                                                            in a checkpoint, in place of Items and Database (level 7)
+/// DataFile   database u8, checkpoint i64, hash u64, length i64, offset of the keys i64, items i32, their bytes i64,
+///            one bit per item that is set if it is live                      in a checkpoint, in place of Items and Database (level 7)
 /// Footer     items i64, preceding blocks i64                                 exactly one, last
 /// </code>
 /// A collection stores its element count instead of the value length, and its elements instead of the value. Each element is encoded as in
@@ -42,8 +42,8 @@ namespace AkkaKv.Core.State;
 /// sorted set are its members with their scores (<see cref="Collections.SortedSetValue.NumberOf"/>). Version 1 has only strings and no
 /// type byte.
 /// <para>
-/// A checkpoint is a snapshot whose items are in data files, and whose own blocks are its manifest. A data file is a preamble and Items
-/// blocks. On the wire, the data files follow the manifest's footer in the manifest's order. A backup is never a checkpoint.
+/// A checkpoint is a snapshot whose items are in data files (<see cref="DataFileFormat"/>), and whose own blocks are its manifest.
+/// On the wire, the data files follow the manifest's footer in the manifest's order. A backup is never a checkpoint.
 /// </para>
 /// <para>
 /// Checksums are CRC-32C and include the offset of the block, so a valid block at the wrong offset is rejected. The block header has its

@@ -64,9 +64,7 @@ internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotI
             if (bytes > (ulong)start.Length)
             {
                 if (bytes != (ulong)(start.Length + absent) || bytes < BlockTail.LengthMin) return null;
-                var array = keepsBytes ? GC.AllocateUninitializedArray<byte>(record.Length + (int)bytes) : null;
-                if (array is not null) record.CopyTo(array);
-                return new BlockTail((int)bytes, array, record.Length);
+                return BlockTail.After(record, (int)bytes, keepsBytes);
             }
 
             start = start[(int)bytes..];

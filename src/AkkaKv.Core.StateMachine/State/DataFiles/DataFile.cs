@@ -8,19 +8,20 @@ namespace AkkaKv.Core.State;
 /// <param name="Hash">The XXH3 hash of the whole file.</param>
 internal readonly record struct DataFileId(LogIndex Checkpoint, ulong Hash);
 
-/// <summary>What a checkpoint's manifest says about one data file. <see cref="SnapshotFormat"/> describes both.</summary>
+/// <summary>What a checkpoint's manifest says about one data file. The file has the <see cref="DataFileFormat"/>.</summary>
 /// <param name="Database">The database that the file's items belong to in this checkpoint.</param>
+/// <param name="KeysOffset">Where the keys of the separate values begin; the length if there are none.</param>
 /// <param name="Count">The number of items in the file, including dead ones.</param>
 /// <param name="ItemBytes">The sum of their <see cref="Item.SnapshotBytes"/>.</param>
 /// <param name="Live">One bit for each item, which is set if the item is part of this checkpoint.</param>
-internal sealed record DataFile(int Database, DataFileId Id, long Length, int Count, long ItemBytes, byte[] Live)
+internal sealed record DataFile(int Database, DataFileId Id, long Length, long KeysOffset, int Count, long ItemBytes, byte[] Live)
 {
     /// <summary>The most items in a file. A <see cref="Place"/> cannot name more.</summary>
     public const int CountMax = 1 << 16;
 
     public const int EncodedBytesMax = FieldBytes + (CountMax / 8);
 
-    private const int FieldBytes = 1 + 8 + 8 + 8 + 4 + 8;
+    private const int FieldBytes = 1 + 8 + 8 + 8 + 8 + 4 + 8;
 
     public int LiveCount => Live.Sum(static bits => BitOperations.PopCount(bits));
 
@@ -32,10 +33,10 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, int Co
         if (payload.Length < FieldBytes) return false;
         var database = payload.TakeByte();
         var id = new DataFileId(new LogIndex(payload.TakeInt64()), (ulong)payload.TakeInt64());
-        var (length, count, itemBytes) = (payload.TakeInt64(), payload.TakeInt32(), payload.TakeInt64());
-        if (id.Checkpoint < LogIndex.Zero || length <= 0 || count is <= 0 or > CountMax || payload.Length != BitmapBytesOf(count))
-            return false;
-        file = new DataFile(database, id, length, count, itemBytes, payload.ToArray());
+        var (length, keysOffset, count, itemBytes) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt32(), payload.TakeInt64());
+        if (id.Checkpoint < LogIndex.Zero || keysOffset <= 0 || keysOffset > length) return false;
+        if (count is <= 0 or > CountMax || payload.Length != BitmapBytesOf(count)) return false;
+        file = new DataFile(database, id, length, keysOffset, count, itemBytes, payload.ToArray());
         return true;
     }
 
@@ -47,6 +48,7 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, int Co
         block.PutInt64(Id.Checkpoint.Value);
         block.PutInt64((long)Id.Hash);
         block.PutInt64(Length);
+        block.PutInt64(KeysOffset);
         block.PutInt32(Count);
         block.PutInt64(ItemBytes);
         block.Put(Live);

@@ -14,8 +14,12 @@ internal sealed class LiveItemLoader : ISnapshotItems
     public LiveItemLoader(DataFile file, KeyTable table, SnapshotItemLoader loader)
     {
         (_file, _loader, _group) = (file, loader, table.Files.AddFile());
-        (_group.Id, _group.Length, _group.ItemCount, _group.ItemBytes) = (file.Id, file.Length, file.Count, file.ItemBytes);
+        (_group.Id, _group.Length, _group.KeysOffset) = (file.Id, file.Length, file.KeysOffset);
+        (_group.ItemCount, _group.ItemBytes) = (file.Count, file.ItemBytes);
     }
+
+    /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
+    public ISnapshotItems? BeginSeparate() => MoveNext() ? _loader : null;
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
         MoveNext() ? _loader.AddString(database, key, value, version, expireAt) : null;

@@ -1,0 +1,113 @@
+using System.Buffers.Binary;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>Opens a data file, and has a decoder read it.</summary>
+internal delegate void DataFileSource(DataFile file, DataFileDecoder decoder);
+
+/// <summary>Decodes one data file (<see cref="DataFileFormat"/>). Any fault causes a <see cref="SnapshotDamagedException"/>.</summary>
+internal sealed class DataFileDecoder : ISnapshotBlocks
+{
+    private const int ReadAheadBytes = 512 * 1024;
+
+    private readonly DataFile _file;
+    private readonly SnapshotBlockReader _blocks;
+    private readonly SnapshotItemReader _items;
+    private readonly LiveItemLoader? _loader;
+    private readonly SnapshotItemVerifier? _verifier;
+    private long _blockBytes;
+    private int _separateCount;
+
+    /// <summary>Creates a decoder that loads the live items.</summary>
+    public DataFileDecoder(DataFile file, KeyTable table, SnapshotItemLoader loader)
+    {
+        (_file, _blocks, _loader) = (file, new SnapshotBlockReader(this), new LiveItemLoader(file, table, loader));
+        _items = new SnapshotItemReader(SnapshotFormat.Version, file.Id.Checkpoint, _loader);
+    }
+
+    /// <summary>Creates a decoder that verifies all items in little memory.</summary>
+    /// <param name="onItem">Receives each item's hash, in the order of the file; may be null.</param>
+    public DataFileDecoder(DataFile file, ItemHashSink? onItem = null)
+    {
+        (_file, _blocks) = (file, new SnapshotBlockReader(this));
+        _verifier = new SnapshotItemVerifier((database, key, hash) =>
+        {
+            Digest = StateDigest.Append(Digest, hash);
+            onItem?.Invoke(database, key, hash);
+        });
+        _items = new SnapshotItemReader(SnapshotFormat.Version, file.Id.Checkpoint, _verifier);
+    }
+
+    /// <summary>A hash of the items that have been verified.</summary>
+    public ulong Digest { get; private set; }
+
+    public uint Version { get; set; }
+
+    public bool IsComplete => _items.Count + _separateCount == _file.Count && !_items.IsInCollection;
+
+    /// <summary>Decodes the file. The bytes before its keys are read in their order.</summary>
+    public void Read(FileBytes bytes)
+    {
+        using var values = new FileCursor(bytes, 0, _file.KeysOffset, ReadAheadBytes);
+        using var keys = new FileCursor(bytes, _file.KeysOffset, _file.Length, ReadAheadBytes);
+        while (keys.Remaining > 0)
+        {
+            keys.BeginChecksum();
+            var list = keys.TakeLast(BinaryPrimitives.ReadInt32LittleEndian(keys.Take(sizeof(int))));
+            while (!list.IsEmpty)
+                if (!TryReadEntry(ref list, values)) throw keys.Damaged("the entry of a key is invalid");
+        }
+
+        ReadBlocks(values, values.Remaining);
+        if (!IsComplete) throw values.Damaged("the number of items does not match");
+    }
+
+    BlockTail? ISnapshotBlocks.FindTail(SnapshotBlock kind, ReadOnlySpan<byte> start, int length) =>
+        _items.FindTail(start, length, keepsBytes: _loader is not null);
+
+    void ISnapshotBlocks.ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset, BlockTail? tail)
+    {
+        var isItems = kind == SnapshotBlock.Items && Version == SnapshotFormat.Version;
+        var problem = isItems ? _items.Read(_file.Database, payload, tail) : "a block does not belong in a data file";
+        if (problem is not null) throw new SnapshotDamagedException(offset, problem);
+    }
+
+    private bool TryReadEntry(ref ReadOnlySpan<byte> list, FileCursor values)
+    {
+        if (!list.TryTakeCount(out var gap) || !list.TryTakeCount(out var length) || !ItemOutline.TryTake(ref list, out var outline))
+            return false;
+        var header = outline.Header;
+        if (header.KeyLength > list.Length || header.Version <= LogIndex.Zero || header.Version > _file.Id.Checkpoint) return false;
+        var key = list[..header.KeyLength];
+        list = list[header.KeyLength..];
+
+        if (gap > 0) ReadBlocks(values, gap);
+        _separateCount++;
+        var end = values.Offset + length;
+        if ((_verifier ?? _loader!.BeginSeparate()) is { } target)
+            new ValueDecoder(values, _file.Database, target, keepsBytes: _loader is not null).Read(outline, key);
+        else
+            while (values.Offset < end) values.TakeChunk(end - values.Offset);
+        return values.Offset == end;
+    }
+
+    private void ReadBlocks(FileCursor values, long length)
+    {
+        var (end, valueBytes) = (values.Offset + length, values.Offset - _blockBytes);
+        while (values.Offset < end)
+        {
+            var chunk = values.TakeChunk(end - values.Offset);
+            try
+            {
+                _blocks.Append(chunk);
+            }
+            catch (SnapshotDamagedException damage)
+            {
+                throw new SnapshotDamagedException(valueBytes + damage.Offset, damage.Reason);
+            }
+        }
+
+        _blockBytes += length;
+        if (_blocks.Length != _blockBytes || _items.IsInCollection) throw values.Damaged("an item is truncated");
+    }
+}

@@ -1,0 +1,49 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// The binary format of a data file. Most values are stored apart from their keys, so that each can be read by itself, and the keys can be
+/// read without them. Numbers without a size are varints.
+/// <code>
+/// file       preamble, (Items block | value)..., key list...
+/// value      the bytes of a string, checksum u32
+///            or: elements, auxiliary elements, both kinds as in a page, checksum u32
+/// key list   length i32, key entry..., checksum u32
+/// key entry  bytes between the previous value and this one, bytes of the value with its checksum, <see cref="ItemOutline"/>, key
+/// </code>
+/// The preamble and the blocks are those of <see cref="SnapshotFormat"/>, and their checksums use the offsets that they would have without
+/// the values. The other checksums are CRC-32C of the offset in the file and of the bytes. The manifest has the offset of the first key
+/// list. Items are numbered in the order of their blocks and values.
+/// </summary>
+internal static class DataFileFormat
+{
+    /// <summary>The size at which a key list is closed.</summary>
+    public const int KeyListBytesTarget = 32 * 1024;
+
+    public const int ChecksumBytes = sizeof(uint);
+
+    /// <summary>The most memory of a separate value.</summary>
+    public const int SeparateBytesMax = 16 * 1024 * 1024;
+
+    /// <summary>A shorter value takes about as much memory as its key does without it.</summary>
+    private const int SeparateBytesMin = 128;
+
+    /// <summary>A separate value has at least this many times the length of its key. That bounds the keys that an encoder keeps.</summary>
+    private const int ValuePerKeyMin = 4;
+
+    /// <summary>
+    /// Returns true if a value of a numbered database is stored apart from its key. Expiring fields and vector sets are not, because
+    /// background work reads them. The result depends only on the contents.
+    /// </summary>
+    public static bool IsSeparate(Item item)
+    {
+        var valueBytes = item.SnapshotBytes - SnapshotFormat.ItemHeaderBytes - item.Key.Length;
+        if (valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
+        if (item is CollectionItem { Index: FieldExpiryIndex or ICacheableCollection }) return false;
+        return item is RecordItem || Math.Max(valueBytes, item.MemoryBytes) <= SeparateBytesMax;
+    }
+
+    /// <summary>Returns the start of the checksum of a value or a key list.</summary>
+    public static uint SeedAt(long offset) => SnapshotFormat.Checksum(offset, []);
+}
