@@ -15,6 +15,7 @@ namespace AkkaKv.Simulation.Checkpoints;
 internal sealed class CheckpointSchedule
 {
     private const int Keys = 150;
+    private const string SecondCheckpoint = "second checkpoint";
 
     private readonly Random _random;
     private readonly RandomCommands _commands;
@@ -101,7 +102,7 @@ internal sealed class CheckpointSchedule
     private void Checkpoint()
     {
         var isSameEntry = _store.State.AppliedIndex == _store.Storage.Log.Base.Index;
-        var crashed = RunWithFaults(_store.Disk, isSameEntry ? "second checkpoint" : "checkpoint", () => _store.Checkpoint());
+        var crashed = RunWithFaults(_store.Disk, isSameEntry ? SecondCheckpoint : "checkpoint", () => _store.Checkpoint());
         if (crashed) _store.Start();
     }
 
@@ -154,7 +155,7 @@ internal sealed class CheckpointSchedule
     private bool RunWithFaults(SimulatedFileSystem disk, string name, Action work)
     {
         var (left, isCrash, changes) = (_random.Next(_random.Pick([15, 80, 400, 9_999])), _random.Next(3) > 0, _random.Pick([0, 0.2]));
-        var crashesAfterManifest = _random.Next(8) == 0;
+        var crashesAfterManifest = _random.Next(name == SecondCheckpoint ? 2 : 8) == 0;
         disk.Inject = operation =>
         {
             var isSnapshot = operation.Name.StartsWith("snapshot-", StringComparison.Ordinal);
