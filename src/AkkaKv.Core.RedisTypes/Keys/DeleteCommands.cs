@@ -16,6 +16,8 @@ internal abstract class DeleteOperation(int code, string syntax, CommandFlags fl
     /// <summary>The list of removed blocks stays short, so that a deletion needs no memory.</summary>
     private const int KeysPerReclaim = 1024;
 
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal sealed override void Run(ref Execution x)
     {
         var removed = 0;

@@ -19,6 +19,8 @@ internal sealed class Touch() : PresenceOperation(44, "TOUCH key [key ...]", "Ma
 internal abstract class PresenceOperation(int code, string syntax, string summary) : Operation(
     code, "generic", syntax, summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.All)
 {
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal sealed override void Run(ref Execution x)
     {
         var present = 0;
@@ -31,6 +33,8 @@ internal sealed class KeyType() : Operation(
     45, "generic", "TYPE key", "Returns the type of a key, or none.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.One)
 {
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal override void Run(ref Execution x) => x.Reply.SimpleString(x.Find(x[1]) is { } item ? DataTypeTable.Of(item).Name : "none"u8);
 }
 

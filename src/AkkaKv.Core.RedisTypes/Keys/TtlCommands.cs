@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.RedisTypes.Keys;
 
@@ -21,6 +22,8 @@ internal abstract class TtlOperation(int code, string syntax, string summary, lo
     code, "generic", syntax, summary,
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost | (isRelative ? CommandFlags.Nondeterministic : 0), KeySpec.One)
 {
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal sealed override void Run(ref Execution x)
     {
         var item = x.Find(x[1]);

@@ -12,6 +12,8 @@ internal sealed class MSet() : Operation(
 
     protected override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
 
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal override void Run(ref Execution x)
     {
         if (!KeyValuePairs.TryAdmit(ref x)) return;
@@ -27,6 +29,8 @@ internal sealed class MSetNx() : Operation(
     private protected override string EventName => "set";
 
     protected override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
+
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
 
     internal override void Run(ref Execution x)
     {
@@ -50,6 +54,8 @@ internal sealed class MSetEx() : Operation(
         if (2 + (2 * pairs) > arguments.Count) return "ERR wrong number of key-value pairs";
         return SetOptions.Read(arguments, End(pairs), Name, isSingleKey: false).Error;
     }
+
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
 
     internal override void Run(ref Execution x)
     {

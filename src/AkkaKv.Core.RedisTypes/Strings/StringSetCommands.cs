@@ -25,6 +25,8 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
     protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count == 3 ? null : SetOptions.Read(arguments, 3, Name, isSingleKey: true).Error;
 
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => PermissionsIn(arguments) == KeyRights.Write;
+
     internal sealed override void Run(ref Execution x)
     {
         var target = x.LookupForWrite(x[1]);
@@ -53,6 +55,8 @@ internal sealed class SetNx() : Operation(
 {
     private protected override string EventName => "set";
 
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal override void Run(ref Execution x)
     {
         var target = x.LookupForWrite(x[1]);
@@ -72,6 +76,8 @@ internal abstract class SetWithExpiryOperation(int code, string syntax, bool isS
 
     protected sealed override string? Check(RequestArguments arguments) =>
         ExpiryOption.Read(arguments[2], isSeconds, isAbsolute: false, Name, out _);
+
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
 
     internal sealed override void Run(ref Execution x)
     {

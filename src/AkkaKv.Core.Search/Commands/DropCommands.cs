@@ -107,7 +107,7 @@ internal abstract class DropCommand(int code, string line, string summary)
         for (var cursor = content.Documents.First; cursor.IsFound && budget.Visit(IndexReader.StepCost); cursor.MoveNext())
         {
             var key = new DocumentRecord(cursor.Value).Key;
-            yield return table.Find(key, table.Hash(key), ItemAccess.View)!;
+            yield return table.FindStored(key, table.Hash(key))!;
         }
     }
 }

@@ -85,7 +85,7 @@ internal sealed class KeyScan
         {
             if (index.Scan != this || index.Definition.KeyType != item.Type) continue;
             if (!index.Building!.HasDocuments) _busy.Push(index);
-            index.Building.Add(document ??= (CollectionItem)item.Pin(), isCopy: item is RecordItem);
+            index.Building.Add(document ??= (CollectionItem)item.Pin(), isCopy: item is not CollectionItem);
         }
     }
 

@@ -66,6 +66,7 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
     {
         if (!IsDocument(old) && !IsDocument(item)) return;
         var indexes = IndexesOf((item ?? old)!.Key);
+        if (indexes.Count > 0) (old, item) = (ColdItem.Loaded(old), ColdItem.Loaded(item));
         foreach (var index in indexes)
         {
             var type = index.Definition.KeyType;

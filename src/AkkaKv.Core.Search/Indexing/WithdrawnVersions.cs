@@ -90,7 +90,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
         foreach (var stale in _stale)
         {
             var document = stale.Document;
-            var successor = table.Find(document.Key, document.Hash, ItemAccess.View) as CollectionItem;
+            var successor = table.FindStored(document.Key, document.Hash) as CollectionItem;
             var unshared = TreeDiff.UnsharedBytes(document.Elements, successor?.Elements ?? default) + (document.Index?.MemoryBytes ?? 0);
             if (stale.Holders > 0) SetBytes(stale, Math.Min(KeyQueue.BytesOf(document), KeyQueue.PlaceBytes + unshared));
             stale.IsStale = false;

@@ -210,11 +210,14 @@ internal ref struct Execution
 
     /// <summary>Returns the item of a key like <see cref="Find"/>, without copying or giving access to a collection.</summary>
     public readonly Item? Peek(ReadOnlySpan<byte> key) => IsInLog
-        ? Keyspace.LookupForWrite(key, Log.ExpiryTime, ItemAccess.View).Item
+        ? LookupForWrite(key, ItemAccess.View).Item
         : _read.Find(Arguments, key, Database, _operation, needsElements: false);
 
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
     /// <param name="access"><see cref="ItemAccess.View"/> if the command does not need the elements of a collection.</param>
-    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key, ItemAccess access = ItemAccess.Open) =>
-        Keyspace.LookupForWrite(key, Log.ExpiryTime, access);
+    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key, ItemAccess access = ItemAccess.Open)
+    {
+        var target = Keyspace.LookupStored(key, Log.ExpiryTime, access);
+        return target.Item is ColdItem && _operation?.IgnoresValues(Arguments) != true ? target.Loaded(access) : target;
+    }
 }

@@ -128,6 +128,9 @@ internal abstract class Operation : CommandSpec
     /// </summary>
     internal virtual bool CountsAsAccess => _readsContents;
 
+    /// <summary>Returns true if a valid request reads no value of its keys, so that cold ones need not be loaded (rule R38).</summary>
+    internal virtual bool IgnoresValues(RequestArguments arguments) => false;
+
     /// <summary>Returns the feature level that a valid request needs.</summary>
     internal virtual int LevelOf(RequestArguments arguments) => Level;
 

@@ -279,6 +279,16 @@ public sealed partial class KeyValueState
         return budget <= 0 && _databases.IsSparse;
     }
 
+    /// <summary>Calls <see cref="KeyTable.Exchange"/> between entries. Clients see no change.</summary>
+    internal void Exchange(KeyTable table, Item old, Item item)
+    {
+        BeginWrite();
+        table.Exchange(old, item);
+        _databases.Reclaimer.Retire(table.Heap, old);
+        _databases.Reclaimer.Reclaim();
+        Volatile.Write(ref _sequence, _sequence + 1);
+    }
+
     /// <summary>
     /// Releases the memory of deleted data between two commands, because the next ones may take its place. It is otherwise kept by holes in
     /// the slabs and by views, until after the entry. Clients see no change.
@@ -307,7 +317,7 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(!IsMetadataOnly && Features.HasCheckpoints);
         var view = OpenViewWithoutItems();
-        var tables = Tables.Select(found => view.Capture(found.Database, found.Table, plan)).ToList();
+        var tables = Tables.Select(found => view.Capture(found.Database, found.Table, plan, Residency?.Values)).ToList();
         _databases.Views.Add(view);
         NewReaders.Enqueue(view);
         return (view, tables);

@@ -88,6 +88,9 @@ public sealed partial class KeyValueState : IWholeState
 
     internal KeyReads Reads { get; }
 
+    /// <summary>Null unless values may be cold. Whoever replaces the state must dispose it.</summary>
+    internal Residency? Residency { get; set; }
+
     internal DerivedState Derived => _databases.Derived;
 
     internal ScriptEnginePool ReadingEngines { get; } = new();
@@ -291,7 +294,7 @@ public sealed partial class KeyValueState : IWholeState
         if (pending.Value > _applied) return LastLogIndex;
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            if (TableOf(database)?.Find(key, hash, ItemAccess.View)?.DueAt <= _lastLogTimestamp) return LastLogIndex;
+            if (TableOf(database)?.FindStored(key, hash)?.DueAt <= _lastLogTimestamp) return LastLogIndex;
         }
 
         return pending;

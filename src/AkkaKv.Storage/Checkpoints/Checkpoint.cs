@@ -88,11 +88,11 @@ internal sealed class Checkpoint
         while (!table.IsClosed)
         {
             if (!table.TryTake(items)) continue;
-            var encoder = new DataFileEncoder(table.Database, writer);
+            var encoder = new DataFileEncoder(table.Database, writer, table.Values);
             do items.ForEach(encoder.Add);
             while (table.TryTake(items));
             var keysOffset = encoder.Complete();
-            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset);
+            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset, [.. encoder.ValueOffsets]);
             writer.Complete(file, encoder.Digest);
             yield return file;
         }

@@ -7,7 +7,7 @@ namespace AkkaKv.Storage.Checkpoints;
 /// Decides when data files are deleted: a file stays for as long as a <see cref="DataFileHold"/> has it. Each manifest on disk has a hold,
 /// and so has whoever reads or writes one. Thread-safe.
 /// </summary>
-internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve)
+internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) : IDataFiles
 {
     /// <summary>Keeps a deletion from hitting a new file of the same name. Unlike <see cref="_lock"/>, it is held during I/O.</summary>
     private readonly Lock _namesLock = new();
@@ -87,7 +87,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve)
         }
     }
 
-    internal bool TryRetain(DataFileId id)
+    public bool TryRetain(DataFileId id)
     {
         lock (_lock)
         {
@@ -97,9 +97,23 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve)
         }
     }
 
-    internal void Release(DataFileId id)
+    public void Release(DataFileId id)
     {
         lock (_lock) _holds[id]--;
+    }
+
+    /// <summary>Opens the file for each read, because a large store has more files than the process has descriptors.</summary>
+    public void Read(DataFileId id, long offset, Span<byte> destination)
+    {
+        try
+        {
+            using var file = files.Open(FileNames.DataFile(id));
+            if (file.Read(offset, destination) < destination.Length) throw new SnapshotDamagedException(offset, "the file is truncated");
+        }
+        catch (StorageFailureException failure)
+        {
+            throw new SnapshotDamagedException(offset, failure.Message);
+        }
     }
 
     private bool TryForget(DataFileId id)
@@ -110,27 +124,5 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve)
             _damaged.Remove(id);
             return _holds.Remove(id);
         }
-    }
-}
-
-/// <summary>Keeps data files on disk until it is disposed. It does no I/O, and is not thread-safe.</summary>
-internal sealed class DataFileHold(DataFileDirectory directory) : IDisposable
-{
-    private readonly List<DataFileId> _ids = [];
-
-    public IReadOnlyList<DataFileId> Ids => _ids;
-
-    /// <returns>False if the file has been deleted.</returns>
-    public bool TryAdd(DataFileId id)
-    {
-        if (!directory.TryRetain(id)) return false;
-        _ids.Add(id);
-        return true;
-    }
-
-    public void Dispose()
-    {
-        foreach (var id in _ids) directory.Release(id);
-        _ids.Clear();
     }
 }

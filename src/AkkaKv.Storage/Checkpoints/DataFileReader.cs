@@ -50,7 +50,7 @@ internal sealed class DataFileReader : IDisposable
         try
         {
             decoder?.Read(ReadChunk);
-            while (_expected.Length - _hashedBytes is > 0 and var rest)
+            while (decoder?.SkipsValues != true && _expected.Length - _hashedBytes is > 0 and var rest)
                 ReadChunk(_hashedBytes, buffer.AsSpan(0, (int)Math.Min(IoThrottle.ChunkBytes, rest)));
         }
         catch (SnapshotDamagedException damage)

@@ -58,10 +58,12 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
     protected sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) ? null : Errors.NotAnInteger;
 
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal sealed override void Run(ref Execution x)
     {
         // An ordinary lookup would also remove an expired item of another version.
-        var item = x.Keyspace.Table.Find(x[1], x.Keyspace.Table.Hash(x[1]), ItemAccess.View);
+        var item = x.Keyspace.Table.FindStored(x[1], x.Keyspace.Table.Hash(x[1]));
 
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;

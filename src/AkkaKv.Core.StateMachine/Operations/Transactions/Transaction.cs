@@ -78,6 +78,8 @@ internal sealed class Transaction() : Operation(
         return commands.IsEmpty ? null : Malformed;
     }
 
+    internal override bool IgnoresValues(RequestArguments arguments) => true;
+
     internal override void Run(ref Execution x)
     {
         for (var i = 3; i < x.Count; i += 3)

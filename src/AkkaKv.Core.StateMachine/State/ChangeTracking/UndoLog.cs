@@ -198,7 +198,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     private static Item? ItemAt(KeyTable table, BlockAddress address)
     {
         var item = address == default ? null : table.Heap.Read(address, hash: 0);
-        return item is RecordItem view ? table.Heap.Read(address, table.Hash(view.Key), view) : item;
+        return item is null || address.IsObject ? item : table.Heap.Read(address, table.Hash(item.Key), item as RecordItem);
     }
 
     /// <summary>Frees the blocks in batches, because the reclaimer's list of them would be larger than this log.</summary>

@@ -36,7 +36,8 @@ internal sealed class FileComparison(int database, WeakReference<KeyTable> sourc
 
     private bool Differs(KeyTable table, ReadOnlySpan<byte> key, int entry, ulong hash)
     {
-        var item = table.Find(key, table.Hash(key), ItemAccess.Copy);
+        var item = table.FindStored(key, table.Hash(key), ItemAccess.Copy);
+        if (item is ColdItem) return false;
         if (item is not CollectionItem collection) return item is null || StateDigest.HashOf(item) != hash;
         if (!collection.Ownership.TryEnterRead()) return false;
         try

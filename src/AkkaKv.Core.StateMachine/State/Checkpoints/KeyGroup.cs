@@ -62,6 +62,18 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     /// <inheritdoc cref="DataFile.ItemBytes"/>
     public long ItemBytes { get; set; }
 
+    /// <summary>Null unless values may be cold.</summary>
+    public ValueFile? Values { get; set; }
+
+    /// <summary>With <see cref="Values"/>, the offset of each item's value; 0 if it is not separate.</summary>
+    public int[] ValueOffsets { get; set; } = [];
+
+    /// <summary>True once a durable manifest names the file. Until then it may be deleted again.</summary>
+    public bool IsDurable { get; set; }
+
+    /// <summary>True if stubs of this group may still refer to the file from which their values were copied.</summary>
+    public bool HasCopiedStubs { get; set; }
+
     public long DeadBytes => Count == ItemCount ? 0 : ItemBytes - Bytes;
 
     /// <summary>The share of <see cref="Length"/> that the live items have.</summary>

@@ -26,6 +26,9 @@ internal sealed class TableCapture : ITableReader
     private readonly List<Item> _old = [];
     private readonly Queue<BlockAddress> _found = new();
 
+    /// <summary>The files of the stubs that it may take.</summary>
+    private readonly DataFileHold? _coldFiles;
+
     private readonly long _fileBytesMax;
     private KeyTable? _table;
     private KeyGroup _current;
@@ -37,6 +40,7 @@ internal sealed class TableCapture : ITableReader
     public TableCapture(int database, KeyTable table, CleaningPlan plan, Action<long> onPreserved)
     {
         (Database, _table, _files, _fileBytesMax, _onPreserved) = (database, table, table.Files, plan.FileBytesMax, onPreserved);
+        _coldFiles = table.Heap.Stubs.Hold();
         var files = _files.ListFiles();
         lock (_files.Gate)
         {
@@ -52,6 +56,9 @@ internal sealed class TableCapture : ITableReader
     }
 
     public int Database { get; }
+
+    /// <summary>Null unless values may be cold.</summary>
+    public ValueStore? Values { get; init; }
 
     /// <summary>The files of earlier checkpoints that this one refers to.</summary>
     public List<DataFile> KeptFiles { get; } = [];
@@ -109,12 +116,13 @@ internal sealed class TableCapture : ITableReader
     }
 
     /// <summary>Records that the items since the last call have become a file.</summary>
-    public DataFile EndFile(DataFileId id, long length, long keysOffset)
+    public DataFile EndFile(DataFileId id, long length, long keysOffset, int[] valueOffsets)
     {
         lock (_files.Gate)
         {
             var file = _file!;
             (file.Id, file.Length, file.KeysOffset, _file) = (id, length, keysOffset, null);
+            if (Values is not null) (file.Values, file.ValueOffsets) = (new ValueFile(Values, id, keysOffset), valueOffsets);
             return file.DescribeAsNew(Database);
         }
     }
@@ -123,6 +131,8 @@ internal sealed class TableCapture : ITableReader
     public void End(bool isDurable)
     {
         Dispose();
+        _coldFiles?.Dispose();
+        lock (_files.Gate) _written.ForEach(file => file.IsDurable = isDurable);
         _files.EndCapture([_dirty, _copied, .. isDurable ? [] : _written]);
     }
 
@@ -163,7 +173,8 @@ internal sealed class TableCapture : ITableReader
             if (!TryAddEntry(item, out var place)) return false;
             _files.Move(address, item, place);
             if (address.IsObject) _preserved.HoldForReader(item);
-            items.Add(address.IsObject ? item : _copies.Add(_view));
+            _file!.HasCopiedStubs |= item is ColdItem;
+            items.Add(item == _view ? _copies.Add(_view) : item);
             bytes += item.SnapshotBytes;
         }
 

@@ -88,6 +88,22 @@ internal sealed class TableFiles
         OnChanging(heap.Read(original, hash), heap.Read(copy, hash));
     }
 
+    /// <summary>Returns where a durable file has the value of a block's key; null if the value cannot leave memory now.</summary>
+    public ValueAddress? FindValue(BlockAddress address)
+    {
+        lock (Gate)
+        {
+            if (GroupAt(address) is not FileGroup { IsDurable: true, Values: { } file } group) return null;
+            return group.ValueOffsets[Places[address].Entry] is > 0 and var offset ? new ValueAddress(file, offset) : null;
+        }
+    }
+
+    /// <summary>Returns true if a capture has yet to take a block.</summary>
+    public bool IsCaptured(BlockAddress address)
+    {
+        lock (Gate) return _capture?.Contains(address) == true;
+    }
+
     /// <inheritdoc cref="PlaceMap.Trim"/>
     public void Trim(int sizeClass, int count)
     {

@@ -19,9 +19,11 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     private int _separateCount;
 
     /// <summary>Creates a decoder that loads the live items.</summary>
-    public DataFileDecoder(DataFile file, KeyTable table, SnapshotItemLoader loader)
+    /// <param name="values">If not null, the separate values stay in the file.</param>
+    public DataFileDecoder(DataFile file, KeyTable table, SnapshotItemLoader loader, ValueStore? values = null)
     {
-        (_file, _blocks, _loader) = (file, new SnapshotBlockReader(this), new LiveItemLoader(file, table, loader));
+        SkipsValues = values is not null;
+        (_file, _blocks, _loader) = (file, new SnapshotBlockReader(this), new LiveItemLoader(file, table, loader, values));
         _items = new SnapshotItemReader(SnapshotFormat.Version, file.Id.Checkpoint, _loader);
     }
 
@@ -41,6 +43,9 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     /// <summary>A hash of the items that have been verified.</summary>
     public ulong Digest { get; private set; }
 
+    /// <summary>True if the separate values are not read.</summary>
+    public bool SkipsValues { get; }
+
     public uint Version { get; set; }
 
     public bool IsComplete => _items.Count + _separateCount == _file.Count && !_items.IsInCollection;
@@ -48,7 +53,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     /// <summary>Decodes the file. The bytes before its keys are read in their order.</summary>
     public void Read(FileBytes bytes)
     {
-        using var values = new FileCursor(bytes, 0, _file.KeysOffset, ReadAheadBytes);
+        using var values = new FileCursor(bytes, 0, _file.KeysOffset, SkipsValues ? 0 : ReadAheadBytes);
         using var keys = new FileCursor(bytes, _file.KeysOffset, _file.Length, ReadAheadBytes);
         while (keys.Remaining > 0)
         {
@@ -84,8 +89,10 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         if (gap > 0) ReadBlocks(values, gap);
         _separateCount++;
         var end = values.Offset + length;
-        if ((_verifier ?? _loader!.BeginSeparate()) is { } target)
+        if ((_verifier ?? _loader!.BeginSeparate(outline, key, (int)values.Offset)) is { } target)
             new ValueDecoder(values, _file.Database, target, keepsBytes: _loader is not null).Read(outline, key);
+        else if (SkipsValues)
+            values.Skip(length);
         else
             while (values.Offset < end) values.TakeChunk(end - values.Offset);
         return values.Offset == end;

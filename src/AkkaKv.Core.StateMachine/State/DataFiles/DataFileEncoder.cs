@@ -12,15 +12,17 @@ internal sealed class DataFileEncoder
     private readonly IBufferWriter<byte> _output;
     private readonly ArrayBufferWriter<byte> _keys = new();
     private readonly List<byte[]> _keyLists = [];
+    private readonly ValueStore? _values;
     private readonly bool _separatesValues;
     private long _bytesOutsideBlocks;
     private long _endOfLastValue;
     private uint _checksum;
 
     /// <param name="database">The number of the items' database in a snapshot.</param>
-    public DataFileEncoder(int database, IBufferWriter<byte> output)
+    /// <param name="values">Null unless values may be cold.</param>
+    public DataFileEncoder(int database, IBufferWriter<byte> output, ValueStore? values = null)
     {
-        (_items, _output) = (new SnapshotItemWriter(_block), output);
+        (_items, _output, _values) = (new SnapshotItemWriter(_block), output, values);
         _separatesValues = database % Databases.FirstStaged != Databases.SystemDatabase;
         _block.WritePreamble(output);
     }
@@ -28,12 +30,19 @@ internal sealed class DataFileEncoder
     /// <summary>A hash of the items in their order, taken from memory. <see cref="DataFileDecoder.Digest"/> must equal it.</summary>
     public ulong Digest { get; private set; }
 
+    /// <inheritdoc cref="FileGroup.ValueOffsets"/>
+    public List<int> ValueOffsets { get; } = [];
+
     private long Offset => _block.Length + _bytesOutsideBlocks;
 
     public void Add(Item item)
     {
+        if (item is ColdItem cold) item = cold.Read(ItemAccess.View);
         Digest = StateDigest.Append(Digest, StateDigest.HashOf(item));
-        if (_separatesValues && DataFileFormat.IsSeparate(item)) AddSeparately(item);
+        var isSeparate = _separatesValues && DataFileFormat.IsSeparate(item, _values?.SeparatesShortValues == true);
+        if (isSeparate) EndBlock();
+        if (_values is not null) ValueOffsets.Add(isSeparate ? checked((int)Offset) : 0);
+        if (isSeparate) AddSeparately(item);
         else AddToBlocks(item);
     }
 
@@ -66,7 +75,6 @@ internal sealed class DataFileEncoder
 
     private void AddSeparately(Item item)
     {
-        EndBlock();
         var start = Offset;
         _checksum = DataFileFormat.SeedAt(start);
         PutValue(item);

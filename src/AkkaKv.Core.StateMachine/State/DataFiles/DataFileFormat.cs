@@ -27,7 +27,7 @@ internal static class DataFileFormat
     public const int SeparateBytesMax = 16 * 1024 * 1024;
 
     /// <summary>A shorter value takes about as much memory as its key does without it.</summary>
-    private const int SeparateBytesMin = 128;
+    public const int SeparateBytesMin = 128;
 
     /// <summary>A separate value has at least this many times the length of its key. That bounds the keys that an encoder keeps.</summary>
     private const int ValuePerKeyMin = 4;
@@ -36,10 +36,11 @@ internal static class DataFileFormat
     /// Returns true if a value of a numbered database is stored apart from its key. Expiring fields and vector sets are not, because
     /// background work reads them. The result depends only on the contents.
     /// </summary>
-    public static bool IsSeparate(Item item)
+    /// <param name="includesShort">See <see cref="ValueStore.SeparatesShortValues"/>.</param>
+    public static bool IsSeparate(Item item, bool includesShort = false)
     {
         var valueBytes = item.SnapshotBytes - SnapshotFormat.ItemHeaderBytes - item.Key.Length;
-        if (valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
+        if (!includesShort && valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
         if (item is CollectionItem { Index: FieldExpiryIndex or ICacheableCollection }) return false;
         return item is RecordItem || Math.Max(valueBytes, item.MemoryBytes) <= SeparateBytesMax;
     }

@@ -50,6 +50,13 @@ internal sealed class FileCursor(FileBytes read, long start, long end, int readA
         while (tail.Missing > 0) tail.Append(Take(Math.Min(tail.Missing, ChunkBytesMax)));
     }
 
+    /// <summary>Passes bytes without reading them.</summary>
+    public void Skip(int count)
+    {
+        if (count > Remaining) throw Damaged("a length exceeds the file");
+        (_start, _length, Offset) = (0, 0, Offset + count);
+    }
+
     public void BeginChecksum() => _checksum = DataFileFormat.SeedAt(Offset);
 
     /// <summary>Takes the last bytes of a value or a key list, and verifies the checksum that follows them.</summary>

@@ -11,15 +11,25 @@ internal sealed class LiveItemLoader : ISnapshotItems
     private int _nextEntry;
     private bool _isLive;
 
-    public LiveItemLoader(DataFile file, KeyTable table, SnapshotItemLoader loader)
+    /// <param name="values">If not null, the separate values stay in the file.</param>
+    public LiveItemLoader(DataFile file, KeyTable table, SnapshotItemLoader loader, ValueStore? values)
     {
         (_file, _loader, _group) = (file, loader, table.Files.AddFile());
         (_group.Id, _group.Length, _group.KeysOffset) = (file.Id, file.Length, file.KeysOffset);
-        (_group.ItemCount, _group.ItemBytes) = (file.Count, file.ItemBytes);
+        (_group.ItemCount, _group.ItemBytes, _group.IsDurable) = (file.Count, file.ItemBytes, true);
+        if (values is null) return;
+        (_group.Values, _group.ValueOffsets) = (new ValueFile(values, file.Id, file.KeysOffset), new int[file.Count]);
     }
 
     /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
-    public ISnapshotItems? BeginSeparate() => MoveNext() ? _loader : null;
+    public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int offset)
+    {
+        if (!MoveNext()) return null;
+        if (_group.Values is not { } values) return _loader;
+        _group.ValueOffsets[_loader.Place.Entry] = offset;
+        _loader.AddCold(_file.Database, outline, key, new ValueAddress(values, offset));
+        return null;
+    }
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
         MoveNext() ? _loader.AddString(database, key, value, version, expireAt) : null;

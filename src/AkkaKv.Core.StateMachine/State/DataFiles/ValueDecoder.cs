@@ -8,7 +8,11 @@ namespace AkkaKv.Core.State;
 internal readonly struct ValueDecoder(FileCursor file, int database, ISnapshotItems target, bool keepsBytes)
 {
     /// <summary>The most bytes of the counts that begin a collection, and of the lengths that begin an element.</summary>
-    public const int PrefixBytesMax = 2 * 5;
+    private const int PrefixBytesMax = 2 * 5;
+
+    /// <summary>Returns the most bytes that a value takes in its file.</summary>
+    public static long BytesMaxOf(in ItemOutline outline) =>
+        PrefixBytesMax + outline.Header.ValueLength + (outline.Tree?.AuxiliaryBytes ?? 0) + DataFileFormat.ChecksumBytes;
 
     /// <summary>Reads the value at the cursor.</summary>
     /// <exception cref="SnapshotDamagedException">The value is corrupt, or the target refuses it.</exception>

@@ -98,8 +98,13 @@ internal sealed class KeyTable
     /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the cell.</summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
-    /// <inheritdoc cref="KeyPartition.Find"/>
+    /// <summary>Returns the item of a key, or null. It waits for the disk if the value is cold. May be called from any thread.</summary>
+    /// <param name="view">The instance to use for the view of a record; null to allocate one.</param>
     public Item? Find(ReadOnlySpan<byte> key, ulong hash, ItemAccess access, RecordItem? view = null) =>
+        FindStored(key, hash, access, view) is var item && item is ColdItem cold ? Load(cold, access) : item;
+
+    /// <summary>Like <see cref="Find"/>, but returns a <see cref="ColdItem"/> instead of loading it.</summary>
+    public Item? FindStored(ReadOnlySpan<byte> key, ulong hash, ItemAccess access = ItemAccess.View, RecordItem? view = null) =>
         PartitionOf(hash)?.Find(key, hash, access, view);
 
     /// <inheritdoc cref="KeyPartition.FindByHash"/>
@@ -128,7 +133,8 @@ internal sealed class KeyTable
         var live = begin;
         for (var i = begin; i < into.Count; i++)
         {
-            if (!into[i].IsExpired(timestamp)) into[live++] = into[i];
+            if (into[i].IsExpired(timestamp)) continue;
+            into[live++] = access == ItemAccess.Copy && into[i] is ColdItem cold ? cold.Read(access) : into[i];
         }
 
         into.RemoveRange(live, into.Count - live);
@@ -164,6 +170,7 @@ internal sealed class KeyTable
             Volatile.Write(ref _partitions[number], partition);
         }
 
+        CountStubs(old, item);
         Account(item, +1);
         Expiries.Replace(old, item);
         if (old is not null)
@@ -190,6 +197,7 @@ internal sealed class KeyTable
         partition.Remove(item.Hash, item.Location.Address);
         Expiries.Replace(item, null);
         _slotCounts![HashSlot.Of(item.Key)]--;
+        CountStubs(item, null);
         Account(item, -1);
         Volatile.Write(ref _count, _count - 1);
         if (partition.Count > 0) return;
@@ -209,9 +217,25 @@ internal sealed class KeyTable
     public void OnMoved(ulong hash, BlockAddress original, BlockAddress copy, bool hasExpiry)
     {
         Files.OnMoved(Heap, hash, original, copy);
-        Preserve(hash, original, copy);
+        foreach (var view in _views) view.OnMoved(NumberOf(hash), hash, original, copy);
         PartitionOf(hash)!.Replace(hash, original, copy);
         if (hasExpiry) Expiries.OnMoved(copy);
+    }
+
+    /// <summary>
+    /// Stores a key in another form: as a stub, as a stub with another address, or with its value. That is no write, so no observer learns
+    /// of it. No capture may contain the key. The caller then frees the old block.
+    /// </summary>
+    public void Exchange(Item old, Item item)
+    {
+        Heap.Store(item, staysObject: false);
+        var (original, copy, hasExpiry) = (old.Location.Address, item.Location.Address, old.DueAt != Item.NoExpiry);
+        Heap.SetUsage(copy, Heap.UsageAt(original));
+        if (hasExpiry) Heap.ExpiryPositionOf(copy) = Heap.ExpiryPositionOf(original);
+        CountStubs(old, item);
+        if (original.IsObject) LargeKeys.OnChange(old, old.MemoryBytes, isLinked: false);
+        if (copy.IsObject) LargeKeys.OnChange(item, item.MemoryBytes, isLinked: true);
+        OnMoved(item.Hash, original, copy, hasExpiry);
     }
 
     /// <summary>Opens a view of the current items.</summary>
@@ -224,6 +248,25 @@ internal sealed class KeyTable
 
     /// <summary>Returns the number of the partition for a hash.</summary>
     public static int NumberOf(ulong hash) => (int)(hash >> PartitionShift);
+
+    /// <summary>A file is deleted only after its stubs have left the table, so a reader that misses it looks the key up again.</summary>
+    private Item? Load(ColdItem item, ItemAccess access)
+    {
+        try
+        {
+            return item.Load(access);
+        }
+        catch (ColdValueException) when ((FindStored(item.Key, item.Hash) as ColdItem)?.Address != item.Address)
+        {
+            return Find(item.Key, item.Hash, access);
+        }
+    }
+
+    private void CountStubs(Item? old, Item? item)
+    {
+        if (old is not null && Heap.StubOf(old) is { } stub) Heap.Stubs.Change(stub, -1);
+        if (item is ColdItem cold) Heap.Stubs.Change(cold, +1);
+    }
 
     private void Account(Item item, int sign)
     {

@@ -38,10 +38,14 @@ internal sealed class Keyspace(int number, Databases owner)
     /// <summary>
     /// Looks up a key, records the access, and removes the item if it has expired. The result is valid until the key next changes.
     /// </summary>
-    public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp, ItemAccess access = ItemAccess.Open)
+    public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp, ItemAccess access = ItemAccess.Open) =>
+        LookupStored(key, timestamp, access).Loaded(access);
+
+    /// <summary>Like <see cref="LookupForWrite"/>, but the item may be a <see cref="ColdItem"/>.</summary>
+    public WriteTarget LookupStored(ReadOnlySpan<byte> key, long timestamp, ItemAccess access)
     {
         var hash = Table.Hash(key);
-        var item = Table.Find(key, hash, access);
+        var item = Table.FindStored(key, hash, access);
         if (item is null) return new WriteTarget(key, hash, null);
         if (item.IsExpired(timestamp))
         {
@@ -247,7 +251,8 @@ internal sealed class Keyspace(int number, Databases owner)
     {
         var old = target.Item;
         RecordItem item;
-        if (old is RecordItem record && old.Location.Address.Class == header.Class && !MustPreserve(old) && !owner.Reclaimer.IsHeld(old))
+        if (old is RecordItem record && old.Location.Address.Class == header.Class && !MustPreserve(old) && !owner.Reclaimer.IsHeld(old)
+            && Table.Heap.StubOf(old) is null)
         {
             item = Table.Rewrite(record, header);
         }
@@ -309,4 +314,7 @@ internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Ite
 
     /// <summary>The key as an immutable array, which is the current item's if that has one.</summary>
     public byte[] KeyArray => Item?.KeyArray ?? Key.ToArray();
+
+    /// <inheritdoc cref="ColdItem.Load"/>
+    public WriteTarget Loaded(ItemAccess access) => Item is ColdItem cold ? new WriteTarget(Key, Hash, cold.Load(access)) : this;
 }

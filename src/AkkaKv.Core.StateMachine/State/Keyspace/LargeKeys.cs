@@ -33,7 +33,7 @@ internal sealed class LargeKeys(KeyTable table)
         {
             // The heap may still hold objects that the table has replaced.
             var bytes = item.Memory.Bytes;
-            if (bytes > threshold && ReferenceEquals(table.Find(item.Key, item.Hash, ItemAccess.View), item)) OnChange(item, bytes, true);
+            if (bytes > threshold && ReferenceEquals(table.FindStored(item.Key, item.Hash), item)) OnChange(item, bytes, true);
         }
     }
 }

@@ -18,11 +18,20 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
     private readonly List<BlockAddress> _addresses = [];
 
+    /// <summary>The stubs that the reader has taken. Their values are read one by one, so that few are in memory.</summary>
+    private readonly Queue<ColdItem> _cold = new();
+
     /// <summary>For each size class, the blocks whose records are newer than the view, or have been preserved.</summary>
     private readonly BitArray?[] _excluded = new BitArray?[SizeClass.Count];
 
     private KeyTable? _table = table;
     private int _nextPartition;
+
+    /// <summary>True while the reader has addresses that it has not compared with <see cref="_excluded"/>.</summary>
+    private bool _isCopying;
+
+    /// <summary>The files of all stubs that the reader may get.</summary>
+    private DataFileHold? _files = access == ItemAccess.Copy ? table.Heap.Stubs.Hold() : null;
 
     public bool IsClosed => Volatile.Read(ref _table) is null;
 
@@ -46,10 +55,8 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     {
         while (items.Count == 0 && Volatile.Read(ref _table) is { } table)
         {
-            lock (_gate) _preserved.Take(items);
-            if (items.Count > 0) break;
-            if (_nextPartition == KeyTable.PartitionCount) Dispose();
-            else ReadPartition(table, items);
+            if (_cold.TryDequeue(out var cold)) ReadValue(cold, items);
+            else Take(table, items);
         }
 
         return items.Count > 0;
@@ -81,6 +88,24 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         return true;
     }
 
+    /// <summary>Called by the writer before a key moves to another block without a change. That rarely needs a copy.</summary>
+    public void OnMoved(int partition, ulong hash, BlockAddress original, BlockAddress copy)
+    {
+        if (partition < Volatile.Read(ref _nextPartition)) return;
+        lock (_gate)
+        {
+            if (_table is null || partition < _nextPartition) return;
+            if (!_isCopying && !IsExcluded(original))
+            {
+                if (IsExcluded(copy)) _excluded[copy.Class]![copy.Index] = false;
+                if (access == ItemAccess.Copy && _table.Heap.Read(copy, hash, _view) is ColdItem stub) stub.Address.File.AddTo(ref _files);
+                return;
+            }
+        }
+
+        Preserve(partition, hash, original, copy);
+    }
+
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
     public void Dispose()
     {
@@ -89,7 +114,35 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
             Volatile.Write(ref _table, null);
             _preserved.Clear();
             _view.Clear();
+            _files?.Dispose();
             Array.Clear(_excluded);
+        }
+    }
+
+    private void Take(KeyTable table, List<Item> items)
+    {
+        lock (_gate)
+        {
+            _preserved.Take(items);
+            _isCopying = items.Count == 0;
+        }
+
+        if (_isCopying && _nextPartition == KeyTable.PartitionCount) Dispose();
+        else if (_isCopying) ReadPartition(table, items);
+        if (_files is null) return;
+        foreach (var cold in items.OfType<ColdItem>()) _cold.Enqueue(cold);
+        items.RemoveAll(static item => item is ColdItem);
+    }
+
+    private void ReadValue(ColdItem cold, List<Item> items)
+    {
+        try
+        {
+            items.Add(cold.Read(access));
+        }
+        catch (ColdValueException) when (IsClosed)
+        {
+            // The view has been abandoned, and has released the file.
         }
     }
 
@@ -114,6 +167,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
             }
 
             items.RemoveRange(count, items.Count - count);
+            _isCopying = false;
             Volatile.Write(ref _nextPartition, number + 1);
         }
     }

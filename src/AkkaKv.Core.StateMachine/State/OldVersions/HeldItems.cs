@@ -79,10 +79,10 @@ internal sealed class HeldItems
             for (var left = _all.Count; left > 0 && cost < PassCostMax; left--, cost += LookupCost)
             {
                 var held = _all[_next = (_next + 1) % _all.Count];
-                var current = (table ?? state.TableOf(held.Database))?.Find(held.Item.Key, held.Item.Hash, ItemAccess.View);
-                if (current is null || current.Version != held.ComparedVersion)
+                var current = (table ?? state.TableOf(held.Database))?.FindStored(held.Item.Key, held.Item.Hash);
+                if (current is null or ColdItem || current.Version != held.ComparedVersion)
                 {
-                    var isCompared = held.Bytes < PassCostMax || current is null;
+                    var isCompared = held.Bytes < PassCostMax || current is null or ColdItem;
                     var bytes = isCompared ? UnsharedBytes(held.Item, current) : Estimate(held, current!, work);
                     (_bytes, cost) = (_bytes + bytes - held.Bytes, cost + (isCompared && current is CollectionItem ? bytes : 0));
                     (held.Bytes, held.ComparedVersion) = (bytes, current?.Version ?? LogIndex.Zero);

@@ -45,14 +45,18 @@ internal sealed class PreservedItems(ItemAccess access)
         if (access == ItemAccess.Copy && item is RecordItem whole && _preservedRecords.TryEnqueue(whole)) return;
         var kept = item is RecordItem record ? record.As(access) : item;
         var sharesPages = item is CollectionItem && replacement.IsObject;
-        var held = item is RecordItem ? null : _held.Add(database: 0, item, sharesPages ? 0 : item.Memory.Bytes);
-        var bytes = CopyOverheadBytes + (held is not null ? 0 : access == ItemAccess.Copy ? item.Memory.Bytes : item.Key.Length);
+        var hasValue = access == ItemAccess.Copy && item is not ColdItem;
+        var held = item is RecordItem or ColdItem ? null : _held.Add(database: 0, item, sharesPages ? 0 : item.Memory.Bytes);
+        var bytes = CopyOverheadBytes + (held is not null ? 0 : hasValue ? item.Memory.Bytes : item.Key.Length);
         _preserved.Enqueue((kept, bytes, held));
         _preservedBytes += bytes;
     }
 
     /// <summary>Counts an object that the reader has found in the table, until the next <see cref="Take"/>.</summary>
-    public void HoldForReader(Item item) => _heldByReader.Add(_held.Add(database: 0, item));
+    public void HoldForReader(Item item)
+    {
+        if (item is not ColdItem) _heldByReader.Add(_held.Add(database: 0, item));
+    }
 
     /// <summary>Releases what the reader has taken before, and moves the next batch, if there is one, to an empty list.</summary>
     public void Take(List<Item> items)

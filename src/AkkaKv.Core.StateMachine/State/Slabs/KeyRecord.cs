@@ -7,8 +7,10 @@ namespace AkkaKv.Core.State;
 /// <param name="ValueLength">The length of a string, or of the page of a collection's elements.</param>
 /// <param name="OrderLength">The length of the page that orders a sorted set by score; otherwise 0.</param>
 /// <param name="IsLock">See <see cref="Item.IsLock"/>.</param>
+/// <param name="IsStub">True if the record has an address in place of its value, see <see cref="StubTable"/>.</param>
 internal readonly record struct RecordHeader(
-    ItemType Type, LogIndex Version, long ExpireAt, int KeyLength, int ValueLength, int OrderLength = 0, bool IsLock = false)
+    ItemType Type, LogIndex Version, long ExpireAt, int KeyLength, int ValueLength, int OrderLength = 0, bool IsLock = false,
+    bool IsStub = false)
 {
     /// <summary>The offset of the key in the record.</summary>
     public int KeyOffset => KeyRecord.HeaderBytes(ExpireAt != Item.NoExpiry, OrderLength > 0);
@@ -40,7 +42,7 @@ internal readonly record struct RecordHeader(
 /// u16  length of the order page       only for a sorted set
 ///      key, value, order page
 /// </code>
-/// Records are never stored or sent, so the layout may change in any release. Four flags are unused.
+/// Records are never stored or sent, so the layout may change in any release. Three flags are unused.
 /// </remarks>
 internal readonly struct KeyRecord
 {
@@ -78,6 +80,7 @@ internal readonly struct KeyRecord
         HasExpiry = 1,
         HasOrder = 2,
         IsLock = 4,
+        IsStub = 8,
         IsFree = 0x80,
     }
 
@@ -111,7 +114,8 @@ internal readonly struct KeyRecord
             (int)(lengths & KeyBytesMax),
             (int)(lengths >> KeyLengthBits),
             hasOrder ? Field<ushort>(block, keyOffset - sizeof(ushort)) : 0,
-            (flags & RecordFlags.IsLock) != 0);
+            (flags & RecordFlags.IsLock) != 0,
+            (flags & RecordFlags.IsStub) != 0);
         if (keyOffset + header.KeyLength + header.ValueLength + header.OrderLength > blockBytes) return false;
         record = new KeyRecord(slab, offset, header);
         return true;
@@ -122,7 +126,7 @@ internal readonly struct KeyRecord
     {
         var block = slab.AsSpan(offset, header.KeyOffset);
         var flags = (header.ExpireAt != Item.NoExpiry ? RecordFlags.HasExpiry : 0) | (header.OrderLength > 0 ? RecordFlags.HasOrder : 0)
-            | (header.IsLock ? RecordFlags.IsLock : 0);
+            | (header.IsLock ? RecordFlags.IsLock : 0) | (header.IsStub ? RecordFlags.IsStub : 0);
         Field<long>(block, 0) = header.Version.Value | ((long)header.Type << TypeShift) | ((long)flags << FlagsShift);
         Field<uint>(block, LengthsOffset) = (uint)header.KeyLength | ((uint)header.ValueLength << KeyLengthBits);
         if (header.ExpireAt != Item.NoExpiry) Field<long>(block, ExpiryOffset) = header.ExpireAt;

@@ -41,17 +41,21 @@ internal sealed class SlabHeap
     /// <summary>Unused ends of slabs and free addresses of objects, which depend on this server's history. For any thread.</summary>
     public long UnusedBytes => _unusedSlabBytes + ((long)FreeAddressBytes * _freeObjects.Count);
 
+    public StubTable Stubs { get; } = new();
+
     /* Readers. */
 
-    /// <summary>Returns the object or a view of the record at an address; null if there is neither.</summary>
+    /// <summary>Returns the object, a view of the record, or the <see cref="ColdItem"/> at an address; null if there is none.</summary>
     /// <param name="view">The instance to use for a record; null to allocate one.</param>
     public Item? Read(BlockAddress address, ulong hash, RecordItem? view = null)
     {
         if (address.IsObject) return ObjectAt(address);
         if (!TryLocate(address, out var slab, out var offset, out var bytes)) return null;
         if (!KeyRecord.TryRead(slab, offset, bytes, out var record)) return null;
+        var (location, usage) = (new ItemLocation(_identity, address), KeyRecord.UsageIn(slab.AsSpan(offset, bytes)));
+        if (record.Header.IsStub) return Stubs.Decode(record, hash, location, usage);
         view ??= new RecordItem();
-        view.Bind(record, hash, new ItemLocation(_identity, address), KeyRecord.UsageIn(slab.AsSpan(offset, bytes)));
+        view.Bind(record, hash, location, usage);
         return view;
     }
 
@@ -83,6 +87,12 @@ internal sealed class SlabHeap
 
     /// <summary>The items that are stored as objects, including replaced ones that have not been freed yet.</summary>
     public IEnumerable<Item> Objects => Enumerable.Range(0, _objects.Count).Select(index => _objects[index][0]).OfType<Item>();
+
+    /// <summary>Returns the stub that an item is, or has been loaded from; null if the item is resident.</summary>
+    public ColdItem? StubOf(Item item) => Stubs.Count == 0 ? null : item as ColdItem ?? Read(item.Location.Address, item.Hash) as ColdItem;
+
+    /// <summary>Returns the number of addresses in a class, including free ones.</summary>
+    public int CountOf(int sizeClass) => sizeClass == BlockAddress.ObjectClass ? _objects.Count : _classes[sizeClass]?.BlockCount ?? 0;
 
     /// <summary>Creates a record with a key, and returns its view. The caller fills the value.</summary>
     public RecordItem Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash)
@@ -123,8 +133,9 @@ internal sealed class SlabHeap
     {
         if (!staysObject && item.Header is { Fits: true } header)
         {
-            var stored = Allocate(header, item.Key, item.Hash);
-            item.CopyValueTo(stored.Record);
+            var stored = Allocate(item is ColdItem ? StubTable.HeaderFor(header) : header, item.Key, item.Hash);
+            if (item is ColdItem cold) Stubs.Encode(cold, stored.Record);
+            else item.CopyValueTo(stored.Record);
             item.Location = stored.Location;
             return;
         }

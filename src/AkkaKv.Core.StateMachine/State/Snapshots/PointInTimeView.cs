@@ -129,9 +129,9 @@ internal sealed class PointInTimeView : OldVersionReader
     }
 
     /// <summary>Adds a database to the view of a checkpoint. Its items are read from the result, and not from the view.</summary>
-    internal TableCapture Capture(int database, KeyTable table, CleaningPlan plan)
+    internal TableCapture Capture(int database, KeyTable table, CleaningPlan plan, ValueStore? values)
     {
-        var capture = new TableCapture(database, table, plan, OnPreserved);
+        var capture = new TableCapture(database, table, plan, OnPreserved) { Values = values };
         _readers.Add(capture);
         Count += table.Count;
         return capture;

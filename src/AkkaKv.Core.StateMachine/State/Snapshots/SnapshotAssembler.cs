@@ -40,6 +40,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     /// <inheritdoc cref="SnapshotReader.DataFiles"/>
     public DataFileSource? DataFiles { get; set; }
 
+    /// <inheritdoc cref="SnapshotReader.Values"/>
+    public ValueStore? Values { get; set; }
+
     public uint Version { get; set; }
 
     public bool IsComplete { get; private set; }
@@ -244,7 +247,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             throw Damaged("the description of a data file is malformed");
         digest?.AddFile(file);
         _itemsInFiles += file.LiveCount;
-        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!));
+        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!, Values));
     }
 
     private void ReadFooter(ReadOnlySpan<byte> payload)
@@ -257,6 +260,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (items != _itemsExpected || items != _items.Count + _itemsInFiles) throw Damaged("the number of items does not match");
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());
+        if (loadsItems && Values is not null) State.Residency = new Residency(State, Values);
         IsComplete = true;
     }
 

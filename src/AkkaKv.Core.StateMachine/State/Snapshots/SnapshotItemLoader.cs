@@ -12,19 +12,17 @@ namespace AkkaKv.Core.State;
 internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, PieceRunner? runPieces) : ISnapshotItems
 {
     private const string KeyOccursTwice = "a key occurs twice";
-    private const string ElementIsOutOfOrder = "an element is out of order";
 
     /// <summary>A larger collection that is discarded is checked in pieces, because the current state may fill the heap.</summary>
     private const int DiscardedBytesMax = 256 * 1024;
+
+    private readonly CollectionBuilder _collection = new();
 
     /// <summary>The batch that is being collected, and the previous one, which is filled and not yet linked.</summary>
     private (RecordBatch Next, RecordBatch Filled) _batches = (new(), new());
 
     private bool _hasDuplicate;
     private int _database;
-    private CollectionHeader _header;
-    private TreeBuilder? _elements;
-    private TreeBuilder? _auxiliary;
     private bool _isIncomplete;
 
     /// <summary>Where the next item is in a data file; the default if it is in the snapshot itself.</summary>
@@ -59,44 +57,51 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         return length > 0 && TryAddRecord(database, record, key, rest[..length]) ? length : 0;
     }
 
-    public void BeginCollection(int database, in CollectionHeader header) => (_database, _header) = (database, header);
+    public void BeginCollection(int database, in CollectionHeader header) =>
+        (_database, _collection.Header, _isIncomplete) = (database, header, false);
 
     public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
     {
-        var tree = TreeOf(isAuxiliary);
-        if (Discards && tree.Bytes > DiscardedBytesMax)
-        {
-            _elements = null;
-            _auxiliary = null;
-            _isIncomplete = true;
-        }
-
-        return tree.TryAdd(key, value, isOrdered: !_header.Type.IsPositional) ? null : ElementIsOutOfOrder;
+        var isFull = Discards && _collection.BytesOf(isAuxiliary) > DiscardedBytesMax;
+        var problem = _collection.Add(key, value, isAuxiliary);
+        if (isFull) _collection.Clear();
+        _isIncomplete |= isFull;
+        return problem;
     }
 
     public string? AddLongElement(BlockTail element, bool isAuxiliary)
     {
         _isIncomplete |= element.Array is null;
-        return element.Array is not { } page || TreeOf(isAuxiliary).TryAddPage(page, isOrdered: !_header.Type.IsPositional)
-            ? null
-            : ElementIsOutOfOrder;
+        return element.Array is { } page ? _collection.AddPage(page, isAuxiliary) : null;
     }
 
     public string? EndCollection()
     {
-        var (elements, auxiliary) = (_elements?.Complete() ?? default, _auxiliary?.Complete() ?? default);
-        var isIncomplete = _isIncomplete;
-        _elements = null;
-        _auxiliary = null;
-        _isIncomplete = false;
-        if (isIncomplete) return null;
-        var sink = SinkFor(_database, _header.Key);
-        if (!_header.Type.TryRestoreIndex(elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))
+        if (_isIncomplete)
+        {
+            _collection.Clear();
+            return null;
+        }
+
+        var header = _collection.Header;
+        var sink = SinkFor(_database, header.Key);
+        if (!_collection.TryComplete(!state.IsMetadataOnly || sink is not null, out var elements, out var index))
             return "a collection is invalid";
-        if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(_header, elements, index)) return KeyOccursTwice;
-        SetPlace(_database, _header.Key);
-        sink?.Invoke(_database, new CollectionItem(_header.Key, 0, _header.Type.Code, elements, index, _header.Version, _header.ExpireAt));
+        if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(header, elements, index)) return KeyOccursTwice;
+        SetPlace(_database, header.Key);
+        sink?.Invoke(_database, new CollectionItem(header.Key, 0, header.Type.Code, elements, index, header.Version, header.ExpireAt));
         return null;
+    }
+
+    /// <summary>Adds a key whose value stays in its data file.</summary>
+    public void AddCold(int database, in ItemOutline outline, ReadOnlySpan<byte> key, ValueAddress address)
+    {
+        var keyspace = state.OpenForRestore(database);
+        var item = new ColdItem(key.ToArray(), keyspace.Table.Hash(key), outline, address);
+        _hasDuplicate |= keyspace.Table.FindStored(key, item.Hash) is not null;
+        if (_hasDuplicate) return;
+        keyspace.Put(null, item);
+        keyspace.Table.Files.Move(item.Location.Address, item, Place);
     }
 
     public string? Complete()
@@ -127,8 +132,6 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         var item = table.Find(key, table.Hash(key), ItemAccess.View)!;
         table.Files.Move(item.Location.Address, item, Place);
     }
-
-    private TreeBuilder TreeOf(bool isAuxiliary) => isAuxiliary ? _auxiliary ??= new TreeBuilder() : _elements ??= new TreeBuilder();
 
     private bool TryAddRecord(int database, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

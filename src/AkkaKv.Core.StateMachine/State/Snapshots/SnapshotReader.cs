@@ -54,6 +54,12 @@ internal sealed class SnapshotReader
         set => _assembler.DataFiles = value;
     }
 
+    /// <summary>If not null, separate values are loaded as stubs, and the state gets a <see cref="Residency"/>.</summary>
+    internal ValueStore? Values
+    {
+        init => _assembler.Values = value;
+    }
+
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
     internal long Timestamp => _assembler.State.Timestamp;
 

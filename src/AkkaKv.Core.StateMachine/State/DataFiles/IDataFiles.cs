@@ -1,0 +1,16 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>The data files on the host's disk. Thread-safe; only <see cref="Read"/> waits for the disk.</summary>
+internal interface IDataFiles
+{
+    /// <summary>Keeps a file on disk until <see cref="Release"/>. Returns false if it has been deleted.</summary>
+    bool TryRetain(DataFileId id);
+
+    void Release(DataFileId id);
+
+    bool IsDamaged(DataFileId id);
+
+    /// <summary>Fills a span from a retained file.</summary>
+    /// <exception cref="SnapshotDamagedException">The bytes cannot be read.</exception>
+    void Read(DataFileId id, long offset, Span<byte> destination);
+}

@@ -1,0 +1,158 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Decides which values of a state are in memory (rule R38), and keeps the files of the others on disk. It works in short steps between
+/// entries, on the replica's thread, and never reads a file.
+/// </summary>
+internal sealed class Residency : IDisposable
+{
+    /// <summary>The blocks that each part of a step looks at. That takes well below a millisecond.</summary>
+    private const int BlocksPerStep = 256;
+
+    /// <summary>The least recently used of this many sampled values is dropped.</summary>
+    private const int SampledPerDrop = 4;
+
+    /// <summary>Any loaded value is promoted while the limit divided by this number is free.</summary>
+    private const int AmpleDivisor = 16;
+
+    private readonly KeyValueState _state;
+    private readonly BlockSampler _sampler;
+    private readonly RecordItem _view = new();
+    private DataFileHold? _files;
+
+    /// <summary>The blocks whose stubs may refer to a replaced file; null once they have been looked at.</summary>
+    private IEnumerator<(KeyTable Table, BlockAddress Address)>? _copied;
+
+    /// <summary>For how long the last dropped value had been unused.</summary>
+    private TimeSpan _droppedAfter;
+
+    /// <summary>The blocks that have been sampled since one could be dropped; null if no block is left to try.</summary>
+    private long? _fruitless = 0;
+    private long _offsetBytes;
+
+    public Residency(KeyValueState state, ValueStore values)
+    {
+        (_state, Values) = (state, values);
+        _sampler = new BlockSampler(state, values.SeparatesShortValues ? 0 : DataFileFormat.SeparateBytesMin);
+        HoldNeededFiles();
+    }
+
+    public ValueStore Values { get; }
+
+    /// <summary>What <see cref="KeyValueState.MemoryBytes"/> takes of this server's heap.</summary>
+    public long Bytes => _state.MemoryBytes + _offsetBytes - _state.Tables.Sum(static found => found.Table.Heap.Stubs.SavedBytes);
+
+    /// <summary>Called when a checkpoint has been written. Its values may be dropped now, and the files that it replaces let go.</summary>
+    public void OnCheckpoint() => (_copied, _fruitless) = (ListCopiedBlocks().GetEnumerator(), 0);
+
+    /// <summary>Moves <see cref="Bytes"/> toward a limit. Returns true if there is more to do.</summary>
+    public bool Step(long bytesMax)
+    {
+        FollowCopies();
+        var excess = Bytes - bytesMax;
+        if (excess > 0 && _fruitless is not null) excess -= Drop(excess);
+        for (var i = 0; i < BlocksPerStep && excess <= 0 && Values.TryTakeAccessed() is var (item, value); i++)
+        {
+            // A value that is used less often than those that it would displace stays cold, so a scan displaces none.
+            var isAmple = excess + item.MemoryBytes <= -bytesMax / AmpleDivisor;
+            if (isAmple || item.Usage.IdleAt(_state.UsageClock) < _droppedAfter) excess += Promote(item, value);
+        }
+
+        return _copied is not null || (excess > 0 && _fruitless is not null);
+    }
+
+    public void Dispose() => _files?.Dispose();
+
+    /// <summary>Drops the least recently used values of one sample, and returns the freed bytes.</summary>
+    private long Drop(long excess)
+    {
+        var found = new List<(KeyTable Table, BlockAddress Address, TimeSpan Idle)>();
+        var blocks = _sampler.Sample(BlocksPerStep, (table, address) =>
+        {
+            if (FindUsableValue(table, address) is not null && table.Heap.Read(address, hash: 0, _view) is { } item and not ColdItem)
+                found.Add((table, address, item.Usage.IdleAt(_state.UsageClock)));
+        });
+        _view.Clear();
+        _fruitless = found.Count > 0 ? 0 : _fruitless + BlocksPerStep;
+        if (_fruitless >= blocks) _fruitless = null;
+
+        var freed = 0L;
+        foreach (var (table, address, idle) in found.OrderByDescending(static one => one.Idle).Take(1 + (found.Count / SampledPerDrop)))
+        {
+            if (freed >= excess) break;
+            var item = table.Heap.Read(address, hash: 0)!;
+            (freed, _droppedAfter) = (freed + StubTable.SavedBy(item), idle);
+            MakeStub(table, item, ItemOutline.Of(item));
+        }
+
+        return freed;
+    }
+
+    /// <summary>Makes a loaded value resident if its key has not changed since, and returns the added bytes.</summary>
+    private long Promote(ColdItem loaded, Item value)
+    {
+        var table = _state.Tables.FirstOrDefault(found => found.Table.Heap.IsHomeOf(loaded)).Table;
+        if (table?.FindStored(loaded.Key, table.Hash(loaded.Key)) is not ColdItem stub || stub.Address != loaded.Address) return 0;
+        if (table.Files.IsCaptured(stub.Location.Address)) return 0;
+        _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
+        _fruitless = 0;
+        return StubTable.SavedBy(stub);
+    }
+
+    /// <summary>Points stubs at the files into which a checkpoint has copied their values.</summary>
+    private void FollowCopies()
+    {
+        for (var i = 0; i < BlocksPerStep && _copied is not null; i++)
+        {
+            if (!_copied.MoveNext())
+            {
+                _copied = null;
+                HoldNeededFiles();
+                return;
+            }
+
+            var (table, address) = _copied.Current;
+            if (_state.Contains(table) && table.Heap.Read(address, hash: 0) is ColdItem stub) MakeStub(table, stub, stub.Outline);
+        }
+    }
+
+    private void MakeStub(KeyTable table, Item item, in ItemOutline outline)
+    {
+        if (FindUsableValue(table, item.Location.Address) is not { } address || address == (item as ColdItem)?.Address) return;
+        _state.Exchange(table, item, new ColdItem(item.KeyArray ?? item.Key.ToArray(), table.Hash(item.Key), outline, address));
+    }
+
+    /// <summary>Returns where a key's value is in an intact file, and holds that file; null if it is in none.</summary>
+    private ValueAddress? FindUsableValue(KeyTable table, BlockAddress block) =>
+        table.Files.FindValue(block) is { File.Id: var id } address && !Values.Files.IsDamaged(id) && _files!.TryAdd(id) ? address : null;
+
+    private IEnumerable<(KeyTable Table, BlockAddress Address)> ListCopiedBlocks()
+    {
+        foreach (var (_, table) in _state.Tables)
+        {
+            var files = table.Files.ListFiles().FindAll(static file => file.IsDurable);
+            var copies = files.FindAll(static file => file.HasCopiedStubs);
+            if (copies.Count == 0) continue;
+            bool[] numbers;
+            lock (table.Files.Gate) numbers = table.Files.NumbersOf([.. copies]);
+            foreach (var address in table.Files.Places.Search(numbers)) yield return (table, address);
+
+            // A block that has moved during the search may have been missed. The search after the next checkpoint then finds it.
+            if (!table.Heap.Stubs.Files.Except(files.Select(static file => file.Values)).Any())
+                copies.ForEach(static file => file.HasCopiedStubs = false);
+        }
+    }
+
+    /// <summary>Releases the files that no stub of a current table refers to.</summary>
+    private void HoldNeededFiles()
+    {
+        using var previous = _files;
+        (_files, _offsetBytes) = (new DataFileHold(Values.Files), 0);
+        foreach (var (_, table) in _state.Tables)
+        {
+            table.Heap.Stubs.ForgetUnusedFiles();
+            foreach (var file in table.Heap.Stubs.Files) file.AddTo(ref _files);
+            _offsetBytes += table.Files.ListFiles().Sum(static file => (long)sizeof(int) * file.ValueOffsets.Length);
+        }
+    }
+}
