@@ -355,9 +355,12 @@ internal sealed class KeyValueActor : ReplicationShell
                     success: state => new ReplicaCallback(replica => replica.OnSnapshotLoaded(state)),
                     failure: failure => new Failed(failure)));
                 break;
+            case Effect.LoadValues e:
+                var self = Self;
+                e.Values.Load(isForLog: true, () => self.Tell(new ReplicaCallback(static replica => replica.OnValuesLoaded()), self));
+                break;
             case Effect.ExecuteLargeWork e:
-                Task.Factory.StartNew(
-                    e.Work.Execute, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
+                Execute(e).PipeTo(
                     Self,
                     success: () => new ReplicaCallback(static replica => replica.OnLargeWorkExecuted()),
                     failure: failure => new Failed(failure));
@@ -365,6 +368,16 @@ internal sealed class KeyValueActor : ReplicationShell
             default:
                 throw new InvalidOperationException($"Unknown effect {effect}.");
         }
+    }
+
+    private Task Execute(Effect.ExecuteLargeWork effect)
+    {
+        var task = new Task(effect.Work.Execute, TaskCreationOptions.LongRunning);
+        if (effect.IsBrief)
+            _storage!.Snapshots.DataFiles.Values!.Readers.Start(task.RunSynchronously, isForLog: true);
+        else
+            task.Start(TaskScheduler.Default);
+        return task;
     }
 
     private void OnInstalled(Replica replica, Effect.InstallSnapshot effect, KeyValueState state, long length)

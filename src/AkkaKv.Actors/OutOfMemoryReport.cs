@@ -69,7 +69,7 @@ internal sealed class OutOfMemoryReport
     /// <returns>A heap in which the current entry can be applied.</returns>
     private long Describe(KeyValueState state)
     {
-        var (applied, dataBytes, (command, limits)) = (state.AppliedIndex.Value, state.MemoryBytes, state.Running);
+        var (applied, dataBytes, (command, limits)) = (state.AppliedIndex.Value, state.ResidentBytes, state.Running);
         var commandBytes = command is null ? 0 : limits?.MemoryBytes ?? 0;
         if (command is null)
         {

@@ -52,7 +52,11 @@ internal abstract record Effect
     /// <summary>
     /// Calls <see cref="ILargeWork.Execute"/> on another thread (rule R27). Result: <see cref="Replica.OnLargeWorkExecuted"/>.
     /// </summary>
-    public sealed record ExecuteLargeWork(ILargeWork Work) : Effect;
+    /// <param name="IsBrief">True for ordinary work that only may have to wait for cold values. It needs no thread of its own.</param>
+    public sealed record ExecuteLargeWork(ILargeWork Work, bool IsBrief = false) : Effect;
+
+    /// <summary>Call <see cref="State.LoadedValues.Load"/>, and then <see cref="Replica.OnValuesLoaded"/>.</summary>
+    public sealed record LoadValues(State.LoadedValues Values) : Effect;
 }
 
 /// <summary>Identifies a snapshot transfer by its epoch, its number in that epoch, and the other replica.</summary>

@@ -54,4 +54,7 @@ internal sealed record RecoveredReplica
 
     /// <summary>The approximate size of the entries that <see cref="Entries"/> omits.</summary>
     public long OmittedBytes { get; init; }
+
+    /// <summary>Null unless the server has tiering.</summary>
+    public ValueStore? Values { get; init; }
 }

@@ -92,7 +92,7 @@ internal sealed class Replica : IReplicaView
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
-        _applier = new LogApplier(settings, rules, clock, _log, tracer, _forwarder, Ready, recovered.State);
+        _applier = new LogApplier(settings, rules, clock, _log, tracer, _forwarder, Ready, recovered.State, recovered.Values);
         _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
         _clients = new ClientService(
             Ready, _acceptor, _leader, _rosters, _contacts, _leases, _applier, _forwarder,
@@ -175,6 +175,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>True while committed entries wait because of <see cref="MustWaitForDisk"/>.</summary>
     public bool WaitsForDisk => _applier.WaitsForDisk;
 
+    /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
+    public bool WantsCheckpoint => _applier.WantsCheckpoint;
+
     /// <summary>The last entry that all members have, as far as the leader has reported; zero if it has not.</summary>
     public LogIndex SlowestMember => _leader.SlowestMatch;
 
@@ -222,7 +225,7 @@ internal sealed class Replica : IReplicaView
     internal long UnloadableBytes => LoadedBacklogBytes - _log.BytesAfter(LogIndex.Max(Applied, Unloadable));
 
     /// <summary>A snapshot that is being loaded may need the whole share of the data, so no other share may borrow from it.</summary>
-    private long DataBytes => State.IsMetadataOnly && _settings.Heap.IsLimited ? _settings.Heap.Limit.DataBytes : State.MemoryBytes;
+    private long DataBytes => State.IsMetadataOnly && _settings.Heap.IsLimited ? _settings.Heap.Limit.DataBytes : State.ResidentBytes;
 
     /// <summary>The last entry that is known to match the log of the leader: on disk or, with option R, in memory.</summary>
     private LogIndex Matched => _settings.CountReceived ? _follower.Received : _follower.Verified;
@@ -256,7 +259,7 @@ internal sealed class Replica : IReplicaView
 
     private Eligibility Eligibility => _shutdown.HasBegun ? Eligibility.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Eligibility.Impaired
-        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeWork ? Eligibility.Healthy
+        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.IsBusyForLong ? Eligibility.Healthy
         : Eligibility.Eligible;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
@@ -355,7 +358,8 @@ internal sealed class Replica : IReplicaView
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var compactsAt = !IsExecutingLargeWork && (State.Compact() | StepDerivedState()) ? now + CompactionPause : Instant.Never;
+        var hasSteps = !IsExecutingLargeWork && (_applier.StepResidency() | State.Compact() | StepDerivedState());
+        var compactsAt = hasSteps ? now + CompactionPause : Instant.Never;
         _applier.OnFlushed();
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
@@ -465,7 +469,12 @@ internal sealed class Replica : IReplicaView
     /// <summary>Receives the result of <see cref="Effect.LoadSnapshot"/>.</summary>
     public void OnSnapshotLoaded(KeyValueState state)
     {
-        if (HasStopped || state.Applied != State.Applied) return; // Another snapshot was installed since.
+        if (HasStopped || state.Applied != State.Applied)
+        {
+            state.Residency?.Dispose(); // Another snapshot was installed since.
+            return;
+        }
+
         _follower.MarkPendingIn(state);
         ReplaceState(state);
         StopServingIfDiverged();
@@ -475,13 +484,16 @@ internal sealed class Replica : IReplicaView
     /// <summary>Records that an incoming snapshot is damaged or does not fit on the disk. The leader will order another.</summary>
     public void OnSnapshotFailed(SnapshotTransfer transfer) => _snapshots.Receiver.Finish(transfer, done: false);
 
+    /// <summary>Receives the result of <see cref="Effect.LoadValues"/>.</summary>
+    public void OnValuesLoaded() => _applier.OnValuesLoaded();
+
     /// <summary>Receives the result of <see cref="Effect.ExecuteLargeWork"/>.</summary>
     public void OnLargeWorkExecuted()
     {
         if (HasStopped) return;
         var before = Applied;
+        if (_applier.IsBusyForLong) _watch.OnLargeWorkEnded();
         _applier.CompleteLarge();
-        _watch.OnLargeWorkEnded();
         if (Applied == before) return;
         OnEntryApplied();
         _clients.Reads.OnApplied(State);
@@ -779,7 +791,7 @@ internal sealed class Replica : IReplicaView
         _clients.Reads.OnApplied(State);
         if (!IsExecutingLargeWork) return;
         _clients.Reads.Executing = Applied.Next;
-        _watch.OnLargeWorkStarted();
+        if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
     }
 
     private void UpdateRosters()
@@ -826,7 +838,7 @@ internal sealed class Replica : IReplicaView
     private bool StepDerivedState()
     {
         var hasMore = _applier.StepDerivedState();
-        if (IsExecutingLargeWork) _watch.OnLargeWorkStarted();
+        if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
         return hasMore;
     }
 

@@ -99,6 +99,12 @@ internal sealed record ReplicationSettings
     /// </summary>
     public long LowestMemoryBytesMax { get; init; }
 
+    /// <inheritdoc cref="State.ServerLimits.DataMax"/>
+    internal long DataBytesMax { get; init; }
+
+    /// <summary>True to drop every value that can be cold, whatever memory is free. Only tests set it.</summary>
+    internal bool DropsAllValues { get; init; }
+
     /// <summary>The eviction policy. The setting of the leader's server applies to the cluster.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 

@@ -9,11 +9,13 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 using static AkkaKv.Hosting.CommandArgument;
 
 namespace AkkaKv.Hosting;
@@ -165,6 +167,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 SegmentBytes = Options.LogSegmentSize,
                 DataFileBytes = Math.Min(Options.LogSegmentSize / 2, StorageOptions.DataFileBytesMax),
                 CommandMemoryBytes = Options.CommandMemoryBytesMax,
+                CreateValueStore = Options.Tiering ? CreateValueStore : null,
                 PrepareInBackground = !Options.IsTemporary,
                 HasDiskReserve = !Options.IsTemporary,
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
@@ -173,6 +176,12 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             },
             mayBootstrapItself: Options.BootstrapMode == BootstrapMode.Automatic && Options.StoredRoster is null,
             View.OutOfMemory.Loading);
+
+        ValueStore CreateValueStore(IDataFiles data) =>
+            new(data, new ValueReaders(), Options.IsAlwaysCold ? 0 : ValueStore.CacheBytesFor(Heap.Limit.DataBytes))
+            {
+                SeparatesShortValues = Options.IsAlwaysCold,
+            };
     }
 
     /// <summary>

@@ -43,6 +43,8 @@ internal sealed class ReplicaStorage : IDisposable
         _reserve = new DiskReserve(files, options.HasDiskReserve);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
         Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? CreateSnapshotThrottle : null, _reserve);
+        Snapshots.DataFiles.AddExisting();
+        Snapshots.DataFiles.Values = options.CreateValueStore?.Invoke(Snapshots.DataFiles);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
@@ -51,7 +53,7 @@ internal sealed class ReplicaStorage : IDisposable
         {
             var content = recovered.Content;
             if (preloader?.Take(content.Base) is { } loaded) _state = loaded.State;
-            else VerifySnapshot(content.Base);
+            else if (Snapshots.DataFiles.Values is null) VerifySnapshot(content.Base);
             Snapshots.DropAllExcept(content.Base.Index);
             Identity = UpdateIdentity(identity, content);
             Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasNext));
@@ -183,6 +185,7 @@ internal sealed class ReplicaStorage : IDisposable
             Promised = Log.Promised,
             HasDiscardedData = _files.List().Contains(FileNames.Emptied),
             State = state,
+            Values = Snapshots.DataFiles.Values,
             Snapshot = Log.Base,
             Entries = entries.Read(),
             OmittedBytes = entries.OmittedBytes,
@@ -361,7 +364,8 @@ internal sealed class ReplicaStorage : IDisposable
         var hurriesAt = Log.Written + (_segmentBytes / 2);
         return new IoThrottle(time =>
         {
-            if (Log.Written < hurriesAt && !Budget.IsSnapshotAwaited) Thread.Sleep(time);
+            var isAwaited = Budget.IsSnapshotAwaited || Snapshots.DataFiles.Values?.AwaitsCheckpoint == true;
+            if (Log.Written < hurriesAt && !isAwaited) Thread.Sleep(time);
         });
     }
 

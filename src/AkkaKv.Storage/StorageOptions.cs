@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage;
@@ -36,6 +37,9 @@ internal sealed record StorageOptions
     /// must be two data files or more.
     /// </summary>
     public long CheckpointMarginBytes { get; init; } = 4 * DataFileBytesMax;
+
+    /// <summary>Null unless the server has tiering.</summary>
+    public Func<IDataFiles, ValueStore>? CreateValueStore { get; init; }
 
     /// <summary>The most memory that a large command may use, which bounds the records that it changes.</summary>
     public long CommandMemoryBytes { get; init; }

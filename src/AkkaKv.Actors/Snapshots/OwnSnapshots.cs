@@ -40,7 +40,7 @@ internal sealed class OwnSnapshots(
             Scrub();
 
         // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
-        if (replica.IsReceivingSnapshot || storage.Checkpoints.IsBusy)
+        if (replica.IsReceivingSnapshot || storage.Checkpoints.IsBusy || state.Residency?.IsSettled == false)
             return;
         if (storage.SnapshotSize is { DataFiles: > 0 } current)
             schedule.OnCheckpointSize(size, current.OwnBytes);
@@ -48,7 +48,7 @@ internal sealed class OwnSnapshots(
         // On a short disk, any change makes a snapshot due anyway.
         var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
         var freesSpace = replica.DiskRoom <= DiskRoom.Short && isStill && storage.Checkpoints.CanFreeSpace(state);
-        if (freesSpace || storage.IsSnapshotDamaged)
+        if (freesSpace || storage.IsSnapshotDamaged || replica.WantsCheckpoint)
             schedule.OnRequested();
         schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
         if (schedule.IsDue)
@@ -93,7 +93,8 @@ internal sealed class OwnSnapshots(
             success: length => Then(() => OnTaken(checkpoint, length, started)),
             failure: failure => failure switch
             {
-                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => Then(() => OnFailed(failure)),
+                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException or ColdValueException =>
+                    Then(() => OnFailed(failure)),
                 SnapshotDamagedException or DamagedDataException => Then(() => OnUnreadable(failure)),
                 _ => new KeyValueActor.Failed(failure),
             });

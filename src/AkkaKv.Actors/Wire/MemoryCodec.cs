@@ -10,14 +10,15 @@ internal static class MemoryCodec
 {
     public static WireWriter Write(WireWriter writer, MemoryFigures memory, in ServerLimits limits) => writer
         .Int64(memory.Bytes).Int64(memory.Max).Bool(memory.Evicts)
-        .Int64(limits.Max).Int64(limits.WeightedMax).Int64(limits.WeightedMin).Int64(limits.Heap.DataBytes).Int64(limits.Heap.CommandBytes);
+        .Int64(limits.Max).Int64(limits.WeightedMax).Int64(limits.WeightedMin).Int64(limits.Heap.DataBytes).Int64(limits.Heap.CommandBytes)
+        .Int64(limits.DataMax);
 
     public static Message.MemoryMeasured ReadMeasured(ref WireReader reader, Epoch epoch)
     {
         var memory = new MemoryFigures(reader.Int64(), reader.Int64(), reader.Bool());
         var limits = reader.IsAtEnd
             ? ServerLimits.None with { Max = memory.Max }
-            : new ServerLimits(reader.Int64(), reader.Int64(), reader.Int64(), new HeapLimit(reader.Int64(), reader.Int64()));
+            : new ServerLimits(reader.Int64(), reader.Int64(), reader.Int64(), new(reader.Int64(), reader.Int64()), reader.Int64());
         return limits.IsValid ? new(epoch, memory, limits) : throw new SerializationException("The memory limits are out of range.");
     }
 

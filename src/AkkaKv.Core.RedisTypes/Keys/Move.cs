@@ -11,6 +11,8 @@ internal sealed class Move() : Operation(
 {
     private protected override string EventName => "move_to";
 
+    internal override bool ReadsUnnamedValues => true;
+
     protected override string? Check(RequestArguments arguments) => DatabaseIndex.Check(arguments, 2);
 
     internal override void Run(ref Execution x)

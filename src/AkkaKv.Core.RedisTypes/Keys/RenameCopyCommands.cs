@@ -49,6 +49,8 @@ internal sealed class Copy() : Operation(
         return null;
     }
 
+    internal override bool ReadsUnnamedValues => true;
+
     internal override void Run(ref Execution x)
     {
         var (replaces, database) = (false, x.Database);

@@ -54,7 +54,7 @@ internal sealed class XRead() : Operation(
     }
 
     /// <summary>Replaces <c>$</c> with the stream's current last id. Also replaces <c>+</c> if the stream has no entries.</summary>
-    public OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database)
+    public OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database, LoadedValues? values = null)
     {
         if (ReadsChangeLog(arguments)) return With(arguments, IsNow(arguments[^1]) ? ChangeLog.EndOf(state) : arguments[^1]);
         var (ids, resolved) = (FirstIdIn(arguments), new OwnedArguments());
@@ -62,7 +62,9 @@ internal sealed class XRead() : Operation(
         for (var i = 0; i < arguments.Count; i++)
         {
             var isSymbolic = i >= ids && (IsNow(arguments[i]) || IsLast(arguments[i]));
-            var stream = isSymbolic ? StreamReadOptions.StreamIn(state.Find(arguments[i - (arguments.Count - ids)], database)) : null;
+            var item = isSymbolic ? state.Find(arguments[i - (arguments.Count - ids)], database, ItemAccess.Copy) : null;
+            if (item is ColdItem cold) item = values is null ? cold.Pin() : values.Find(cold, ItemAccess.Copy);
+            var stream = isSymbolic ? StreamReadOptions.StreamIn(item) : null;
             var stays = !isSymbolic || (IsLast(arguments[i]) && stream?.Count > 0);
             resolved.Add(stays ? arguments[i] : (stream?.Metadata ?? StreamMetadata.None).Last.Format(text));
         }

@@ -5,13 +5,19 @@ namespace AkkaKv.Core.Replication;
 /// <summary>Owns a replica's state, and applies committed entries to it in bounded batches.</summary>
 internal sealed class LogApplier(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, EntryTracer tracer,
-    RequestForwarder forwarder, Ready ready, KeyValueState state)
+    RequestForwarder forwarder, Ready ready, KeyValueState state, ValueStore? values = null)
 {
     private static readonly TimeSpan DiskPollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ValuesPollInterval = TimeSpan.FromMilliseconds(1);
 
     private readonly ViewGuard _views = new(settings.Heap, clock);
     private readonly ClientGuard _clients = new(settings.Heap, clock);
+    private readonly EntryLoader _loader = new(settings, ready);
+    private readonly ResidencyGuard _residency = new(settings);
     private ILargeWork? _large;
+    private bool _isBrief;
+    private bool _hasDerived;
+    private Instant? _waitsForValuesUntil;
     private Instant? _waitsForDiskUntil;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
@@ -19,7 +25,7 @@ internal sealed class LogApplier(
 
     public LogReloader Entries { get; } = new(settings, ready, log);
 
-    public KeyValueState State { get; private set; } = Configure(state, settings);
+    public KeyValueState State { get; private set; } = Configure(state, settings, values);
 
     /// <summary>The last applied entry.</summary>
     public LogIndex Applied => State.AppliedIndex;
@@ -30,13 +36,20 @@ internal sealed class LogApplier(
     /// </summary>
     public bool IsBusy => _large is not null;
 
+    /// <summary>Like <see cref="IsBusy"/>, but false for brief work, which suspends no timeout.</summary>
+    public bool IsBusyForLong => IsBusy && !_isBrief;
+
+    /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
+    public bool WantsCheckpoint => _residency.WantsCheckpoint;
+
     public ServiceClock ServiceClock { get; } = new();
 
     /// <summary>The time at which the last large work was completed.</summary>
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
-    /// <summary>The end of a wait for memory or disk space, during which nothing is applied; null if there is none.</summary>
-    public Instant? PausedUntil => (rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null) ?? _waitsForDiskUntil;
+    /// <summary>The end of a wait for memory, disk space or values, during which nothing is applied; null if there is none.</summary>
+    public Instant? PausedUntil => _loader.IsLoading ? Instant.Never
+        : (rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null) ?? _waitsForDiskUntil ?? _waitsForValuesUntil;
 
     /// <inheritdoc cref="Replica.MustWaitForDisk"/>
     public Func<KeyValueState, bool>? MustWaitForDisk { get; set; }
@@ -54,7 +67,9 @@ internal sealed class LogApplier(
         next.ReplayedUpTo = State.ReplayedUpTo;
         State.Derived.Close();
         _views.Collect(State);
-        State = Configure(next, settings);
+        _loader.EndEntry(State);
+        State.Residency?.Dispose();
+        State = Configure(next, settings, values);
     }
 
     /// <summary>
@@ -66,7 +81,7 @@ internal sealed class LogApplier(
     /// <returns>Whether a batch was applied.</returns>
     public bool TryApply(LogIndex commit, Action onApplied)
     {
-        _waitsForDiskUntil = null;
+        (_waitsForDiskUntil, _waitsForValuesUntil) = (null, null);
         if (commit <= Applied || IsBusy) return false;
         _views.Check(State);
         _clients.Check();
@@ -81,13 +96,7 @@ internal sealed class LogApplier(
         {
             var entry = Entries[index];
             tracer.OnApplying(index, began);
-            if (State.IsLarge(entry, out var isUpload))
-            {
-                if (!_isResting) BeginLarge(new LargeEntry(State, entry, forwarder) { IsUpload = isUpload });
-                break;
-            }
-
-            State.Apply(entry, forwarder);
+            if (!TryApply(entry)) break;
             onApplied();
             bytes += entry.EncodedLength;
         }
@@ -106,10 +115,17 @@ internal sealed class LogApplier(
     {
         if (State.IsMetadataOnly) return false;
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
-        var hasWorked = derived.Step(mayBuild);
-        if (derived.NeedsLongStep && !_isResting) BeginLarge(new LargeDerivationStep(derived, mayBuild));
+        var mayWait = State.HasColdValues && derived.ReadsValues;
+        var hasWorked = mayWait ? _hasDerived : derived.Step(mayBuild);
+        if ((mayWait || derived.NeedsLongStep) && !_isResting)
+            BeginLarge(new LargeDerivationStep(derived, mayBuild), isBrief: !derived.NeedsLongStep);
         return hasWorked;
     }
+
+    /// <inheritdoc cref="ResidencyGuard.Step"/>
+    public bool StepResidency() => _residency.Step(State);
+
+    public void OnValuesLoaded() => _loader.IsLoading = false;
 
     public void OnFlushed()
     {
@@ -121,22 +137,51 @@ internal sealed class LogApplier(
     /// <summary>Completes the large work, which the host has executed.</summary>
     public void CompleteLarge()
     {
-        var now = BusyUntil = clock.Now;
-        var took = ServiceClock.Resume(now);
-        _large!.Complete(forwarder);
-        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, _large is LargeEntry { IsUpload: true });
+        var (now, work) = (clock.Now, _large!);
+        var took = _isBrief ? default : ServiceClock.Resume(now);
+        work.Complete(forwarder);
+        if (work is LargeDerivationStep step) _hasDerived = step.HasWorked;
+        else _loader.EndEntry(State);
         (_large, _isResting) = (null, true);
+        if (_isBrief) return;
+        BusyUntil = now;
+        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, work is LargeEntry { IsUpload: true });
     }
 
-    private void BeginLarge(ILargeWork work)
+    /// <summary>Returns false if the entry must wait, or has been handed to another thread.</summary>
+    private bool TryApply(Entry entry)
     {
-        _large = work;
-        ServiceClock.Pause(clock.Now);
-        ready.Effects.Add(new Effect.ExecuteLargeWork(_large));
+        if (_residency.MustWait(State))
+        {
+            if (!_residency.Step(State)) _waitsForValuesUntil = clock.Now + ValuesPollInterval;
+            return false;
+        }
+
+        var isLarge = State.IsLarge(entry, out var isUpload);
+        if (_isResting && (isLarge || State.HasColdValues)) return false;
+        var needed = _loader.Prepare(entry, State);
+        if (needed == EntryValues.Loading) return false;
+        if (isLarge || needed == EntryValues.Unknown)
+        {
+            BeginLarge(new LargeEntry(State, entry, forwarder) { IsUpload = isUpload }, isBrief: !isLarge);
+            return false;
+        }
+
+        State.Apply(entry, forwarder);
+        _loader.EndEntry(State);
+        return true;
     }
 
-    private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings)
+    private void BeginLarge(ILargeWork work, bool isBrief)
     {
+        (_large, _isBrief) = (work, isBrief);
+        if (!isBrief) ServiceClock.Pause(clock.Now);
+        ready.Effects.Add(new Effect.ExecuteLargeWork(_large, isBrief));
+    }
+
+    private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings, ValueStore? values)
+    {
+        if (values is not null && !state.IsMetadataOnly) state.Residency ??= new Residency(state, values);
         state.Budget = settings.Budget;
         state.Operations = settings.Operations;
         return state;

@@ -171,7 +171,7 @@ internal sealed class ProgressTracker
         foreach (var member in Responding(now))
         {
             if (this[member].Memory is not { } report) continue;
-            limits = State.ServerLimits.Smaller(limits, report.Limits);
+            limits = reported == 0 ? report.Limits : State.ServerLimits.Smaller(limits, report.Limits);
             reported++;
         }
 

@@ -39,13 +39,13 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <summary>Looks up the keys. The caller ensures that the state may be read now.</summary>
     /// <param name="commands">Encoded reads, each of which has a number of <see cref="LookupsOf"/>.</param>
     /// <param name="now">The current time in Unix milliseconds.</param>
-    public PinnedTransaction(byte[] commands, KeyValueState state, long now)
+    public PinnedTransaction(byte[] commands, KeyValueState state, long now, LoadedValues? values = null)
     {
         (_commands, _now) = (commands, now);
         var reader = new OperationReader();
         ReadOnlySpan<byte> rest = commands;
         while (AwaitedIndex is null && reader.TryRead(ref rest, out var command))
-            _readSets.Add(command.Operation.CheckAt(Features.Current, command.Arguments) is null ? LookUp(command, state) : null);
+            _readSets.Add(command.Operation.CheckAt(Features.Current, command.Arguments) is null ? LookUp(command, state, values) : null);
         if (AwaitedIndex is null) _slowRead = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
     }
 
@@ -93,9 +93,10 @@ internal sealed class PinnedTransaction : IPinnedRead
         foreach (var index in _indexes.Values) index.Dispose();
     }
 
-    private ReadSet LookUp(in OperationFrame command, KeyValueState state)
+    private ReadSet LookUp(in OperationFrame command, KeyValueState state, LoadedValues? values)
     {
-        var readSet = ReadSet.InTransaction(command, state, command.Operation is IndexRead read ? Open(read, command, state) : null);
+        var index = command.Operation is IndexRead read ? Open(read, command, state) : null;
+        var readSet = ReadSet.InTransaction(command, state, index, values);
         IsSlow |= readSet.IsSlow || command.Operation.IsExpensiveRead(command.Arguments);
         return readSet;
     }

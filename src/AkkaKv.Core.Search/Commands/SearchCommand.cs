@@ -56,6 +56,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
             && indexes.Charges.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Charges.TryChargeBacklog(budget, x.Budget.IsLarge);
         var otherBytes = x.Log.Databases.Memory.At(x.Features) + indexes.Charges.BytesBeside(listed.Index);
+        if (x.Log.Loads.IsLimited) otherBytes -= x.Log.Databases.Tiers.SeparableBytes;
         var bytesMax = entry.BytesMaxBeside(otherBytes, x.Log.Allowance.CommandBytes);
         var isCurrent = isWithinBudget && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isWithinBudget && !isCurrent);
@@ -104,6 +105,13 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
+
+        // Only a pinned read or an entry runs on a thread that may wait for cold documents.
+        if (x.Read is { Index: null, State.HasColdValues: true })
+        {
+            x.Budget.RefuseAsTooLarge();
+            return null;
+        }
 
         // A single query or a pinned transaction has opened the index in advance. Any other caller opens it here.
         using var opened = x.IsInLog ? OpenInLog(ref x, x[1], budget)

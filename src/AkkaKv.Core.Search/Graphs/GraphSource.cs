@@ -39,7 +39,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
         {
             foreach (var key in state.TableOf(database)?.CacheableKeys.All ?? Enumerable.Empty<byte[]>())
             {
-                if (state.Peek(key, database) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
+                if (state.Peek(key, database, ItemAccess.View) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
                 Tree? tree = item.Ownership.TryPin() ? item.Elements : null;
                 yield return new(key, vectors.Space, tree) { Database = database, Type = item.Type, Bytes = item.Elements.Bytes };
             }

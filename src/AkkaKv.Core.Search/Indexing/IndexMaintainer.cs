@@ -95,6 +95,15 @@ internal class IndexMaintainer : DerivedState
 
     public override bool IsBuilt => Catalog.All.All(static listed => listed.Index.IsBuilt);
 
+    public override bool ReadsValues
+    {
+        get
+        {
+            if (!Catalog.IsPublished || _mustRecount) Refresh();
+            return _unbuilt.Count > 0 || HasBacklog;
+        }
+    }
+
     public override bool DelaysEntries => HoldsWrites || IsCrowded;
 
     public override bool NeedsLongStep => Reading.IsBlocking;

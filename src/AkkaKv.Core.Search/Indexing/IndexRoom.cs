@@ -28,10 +28,13 @@ internal readonly record struct IndexRoom(long New, long All)
         // An upload is the input of a command, and has that command's share.
         var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes - state.Uploads.MemoryBytes);
         var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : limit.Max / EvictionMarginDivisor;
-        var max = limit.Max == 0 ? own.HardBytes : Math.Min(limit.Max + margin, own.HardBytes);
+        var belowLimit = limit.Max == 0 ? long.MaxValue : limit.Max + margin - others;
+
+        // With tiering, values give way to the indexes.
+        if (state.Residency is not null) others -= state.Tiers.SeparableBytes;
 
         // Indexing works in slices, so the last quarter of a command's memory is left to the slice that exceeds the room.
-        return new IndexRoom(max - others, own.TotalBytes - (own.CommandBytes / 4) - others)
+        return new IndexRoom(Math.Min(belowLimit, own.HardBytes - others), own.TotalBytes - (own.CommandBytes / 4) - others)
         {
             Rebuilt = own.CeilingBytes - others,
             Ceiling = smallest.CeilingBytes,

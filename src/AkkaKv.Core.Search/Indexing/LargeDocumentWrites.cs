@@ -43,7 +43,7 @@ internal sealed class LargeDocumentWrites
     {
         if ((AsLarge(old) ?? AsLarge(item)) is not { } large) return false;
         WorstWeight = Math.Min(IndexDebt.Max, WorstWeight + worstWeight);
-        var key = new DocumentKey(table, large.Hash, large.KeyArray);
+        var key = new DocumentKey(table, large.Hash, large.KeyArray!);
         ref var original = ref CollectionsMarshal.GetValueRefOrAddDefault(_originals, key, out var exists);
         if (!exists && PrefixRouter.IsDocument(old)) original = (CollectionItem)table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
         return true;
@@ -62,7 +62,7 @@ internal sealed class LargeDocumentWrites
         var workMax = ComparingWorkMax * (isLarge ? LargeFactor : 1);
         foreach (var ((table, hash, key), original) in _originals)
         {
-            var item = table.Find(key, hash, ItemAccess.View);
+            var item = table.FindStored(key, hash);
             var current = PrefixRouter.IsDocument(item) ? (CollectionItem)item.Pin() : null;
             var isRolledBack = current is not null && current.Version == original?.Version && current.Version != entry;
             foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
@@ -88,8 +88,9 @@ internal sealed class LargeDocumentWrites
         else _originals.Clear();
     }
 
-    private static CollectionItem? AsLarge(Item? item) =>
-        item is CollectionItem { Elements.Bytes: > Page.OnlyPageBytesMax } large ? large : null;
+    private static Item? AsLarge(Item? item) =>
+        item is CollectionItem { Elements.Bytes: > Page.OnlyPageBytesMax }
+            or ColdItem { Type: not ItemType.String, Outline.Header.ValueLength: > Page.OnlyPageBytesMax } ? item : null;
 
     /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
     /// <returns>Null if a version takes more than <paramref name="readingMax"/> to read.</returns>

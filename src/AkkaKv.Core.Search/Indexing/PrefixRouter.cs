@@ -57,16 +57,19 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
         return bytes;
     }
 
+    public bool ReadsValueOf(Item item) => IsDocument(item) && IndexesOf(item.Key).Count > 0;
+
     public void OnEditing(CollectionItem item)
     {
-        if (IsDocument(item) && IndexesOf(item.Key).Count > 0) maintainer.Charges.LargeWrites.Preserve(table, item);
+        if (ReadsValueOf(item)) maintainer.Charges.LargeWrites.Preserve(table, item);
     }
 
     public void OnChanging(Item? old, Item? item)
     {
         if (!IsDocument(old) && !IsDocument(item)) return;
         var indexes = IndexesOf((item ?? old)!.Key);
-        if (indexes.Count > 0) (old, item) = (ColdItem.Loaded(old), ColdItem.Loaded(item));
+        if (indexes.Count > 0 && IsDocument(old)) old = ColdItem.Loaded(old);
+        if (indexes.Count > 0 && IsDocument(item)) item = ColdItem.Loaded(item);
         foreach (var index in indexes)
         {
             var type = index.Definition.KeyType;

@@ -53,5 +53,5 @@ internal sealed class ReaderGuard(Databases databases)
     }
 
     /// <summary>Returns the memory of a table that a flush or a restore has replaced; otherwise 0.</summary>
-    private long BytesOf(KeyTable table) => databases.Contains(table) ? 0 : table.Memory.Bytes;
+    private long BytesOf(KeyTable table) => databases.Contains(table) ? 0 : table.ResidentBytes;
 }

@@ -25,7 +25,7 @@ public interface ILocalReads
     /// </returns>
     bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0);
 
-    /// <summary>Looks up one key like <see cref="TryGet"/>, but lends a string to the callback instead of copying it.</summary>
+    /// <summary>Looks up one key like <see cref="TryGet"/>, but with a view it lends a string, and loads no cold value.</summary>
     /// <param name="view">The instance that stands for the string during the callback; null to get a copy.</param>
     internal bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database) => TryGet(key, read, database);
 

@@ -22,6 +22,9 @@ internal class DerivedState
     /// <summary>False while existing keys remain to be read, so that <see cref="MemoryBytes"/> will grow without any write.</summary>
     public virtual bool IsBuilt => true;
 
+    /// <summary>True if a step, or the end of an entry, may read values that the entry has not written.</summary>
+    public virtual bool ReadsValues => false;
+
     /// <summary>True if any next entry may take too long for the replica's thread.</summary>
     public virtual bool DelaysEntries => false;
 

@@ -48,7 +48,8 @@ internal interface IBlockingCommand
     bool HasRelativeIds(RequestArguments arguments) => false;
 
     /// <summary>Replaces such arguments with their current values, so that a retry has the same meaning.</summary>
-    OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database) => throw new NotSupportedException();
+    OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database, LoadedValues? values = null) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>Parses the timeout argument of a blocking command.</summary>

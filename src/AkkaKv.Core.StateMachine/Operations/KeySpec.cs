@@ -95,4 +95,7 @@ internal readonly record struct KeySpec(int First, int Last, int Step, int Count
 
         return destination;
     }
+
+    /// <summary>Returns the keys of a request with a valid arity.</summary>
+    public NamedKeys In(RequestArguments arguments) => new(this, arguments);
 }

@@ -54,6 +54,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>True if the command, or one that it calls, may have to bring derived state up to date (rule R34).</summary>
     internal virtual bool MayUseDerivedState => Is(CommandFlags.Script);
 
+    /// <summary>True if the command may read other values than those of the keys that it names in its own database.</summary>
+    internal virtual bool ReadsUnnamedValues => Keys.IsWholeStore || Keys.IsIncomplete || MayUseDerivedState || Is(CommandFlags.Staging);
+
     /// <summary>True if the command changes a collection only at its ends, so that repeating it copies no further pages.</summary>
     internal virtual bool WritesAtEnds => false;
 
@@ -281,6 +284,7 @@ internal abstract class Operation : CommandSpec
         if (x.IsInLog) x.Budget.BeginCommand(this);
         if (_legacy is not null && !features.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && features.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
+        else if (x.IsInLog && x.Log.Loads.IsLimited) x.Log.Loads.Run(this, ref x);
         else Run(ref x);
         x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);

@@ -48,6 +48,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     {
         (context.Index, context.Timestamp) = (entry.Index, entry.Timestamp);
         _isFirst = true;
+        context.Loads.BeginEntry(state.MemoryLimits);
         _databases.Removals.Begin(entry.Index, context.Features);
         _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : _databases.Budget;
@@ -188,7 +189,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
 
     private bool MayExecute(Session? session, long work)
     {
-        if (!_isFirst && _work + work >= _budget.WorkBytes) return false;
+        if (!_isFirst && (_work + work >= _budget.WorkBytes || context.Loads.IsUsedUp)) return false;
         if (session is null) return true;
         var recorded = session.ResultBytes + _replies.Length;
         return recorded == 0 || recorded < Math.Min(_budget.SessionResultBytes, _memory.SessionResultBytesMax);

@@ -184,6 +184,13 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     public long MemoryBytes => StoredBytes + Derived.MemoryBytes + SurplusSlabBytes;
 
+    /// <summary>What <see cref="MemoryBytes"/> takes of this server's heap. That is less if values are cold.</summary>
+    internal long ResidentBytes => MemoryBytes + (Residency is { } residency ? residency.OwnBytes - Tiers.SavedBytes : 0);
+
+    internal TierSize Tiers => _databases.Tiers + (Staging.Area?.Databases.Tiers ?? default);
+
+    internal bool HasColdValues => Residency is not null && Tiers.Stubs > 0;
+
     /// <summary>What slabs take beside their records, beyond what the share for the runtime covers. It differs between servers.</summary>
     internal long SurplusSlabBytes =>
         Math.Max(0, _databases.SlabOverheadBytes + (Staging.Area?.Databases.SlabOverheadBytes ?? 0) - HeapSize.UncountedSlabBytes);
@@ -241,7 +248,7 @@ public sealed partial class KeyValueState : IWholeState
     public bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, out LogIndex pending, int database = 0) =>
         TryReadOne(key, read, view: null, out pending, database);
 
-    /// <summary>Reads one key like the public overload, but lends a string to the callback instead of copying it.</summary>
+    /// <summary>Reads one key like the public overload, but with a view it lends a string, and loads no cold value.</summary>
     /// <param name="view">The instance that stands for the string during the callback; null to get a copy.</param>
     internal bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, out LogIndex pending, int database)
     {
@@ -253,7 +260,8 @@ public sealed partial class KeyValueState : IWholeState
             pending = isAllApplied ? LogIndex.Zero : _pending.Of(hash);
             if (pending.Value > Volatile.Read(ref _applied)) return false;
 
-            var item = TableOf(database)?.Find(key, hash, view is null ? ItemAccess.Copy : ItemAccess.Open, view);
+            var table = TableOf(database);
+            var item = view is null ? table?.Find(key, hash, ItemAccess.Copy) : table?.FindStored(key, hash, ItemAccess.Open, view);
             if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogTimestamp))
             {
                 var timestamp = ExpiryTime;
@@ -325,9 +333,10 @@ public sealed partial class KeyValueState : IWholeState
     /// call this between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>. A collection is pinned, which makes its next writes
     /// copy. A collection that is being written returns null, and validation then fails.
     /// </summary>
-    public Item? Find(ReadOnlySpan<byte> key, int database = 0) => Find(key, database, ItemAccess.Copy);
+    public Item? Find(ReadOnlySpan<byte> key, int database = 0) =>
+        Find(key, database, ItemAccess.Copy) is var item && item is ColdItem ? item.Pin() : item;
 
-    /// <inheritdoc cref="Find(ReadOnlySpan{byte}, int)"/>
+    /// <summary>Like the public overload, but the result may be a <see cref="ColdItem"/>.</summary>
     internal Item? Find(ReadOnlySpan<byte> key, int database, ItemAccess access)
     {
         var item = Peek(key, database, access);
@@ -338,12 +347,13 @@ public sealed partial class KeyValueState : IWholeState
     /// Returns the item of a key like <see cref="Find(ReadOnlySpan{byte}, int)"/>, but without pinning it. Only the replica's thread may
     /// access the elements of the result.
     /// </summary>
-    public Item? Peek(ReadOnlySpan<byte> key, int database = 0) => Peek(key, database, ItemAccess.Copy);
+    public Item? Peek(ReadOnlySpan<byte> key, int database = 0) =>
+        Peek(key, database, ItemAccess.Copy) is var item && item is ColdItem ? item.Pin() : item;
 
-    /// <inheritdoc cref="Peek(ReadOnlySpan{byte}, int)"/>
+    /// <summary>Like the public overload, but the result may be a <see cref="ColdItem"/>.</summary>
     internal Item? Peek(ReadOnlySpan<byte> key, int database, ItemAccess access)
     {
-        var item = TableOf(database)?.Find(key, HashOf(key), access);
+        var item = TableOf(database)?.FindStored(key, HashOf(key), access);
         return item?.DueAt <= ExpiryTime ? item.AsOf(ExpiryTime) : item;
     }
 

@@ -42,10 +42,7 @@ internal static class WrittenKeys
 
         if (operation is Transaction) return scope; // Its own keys are only watched.
         if (operation is UploadCommit) scope |= UploadCommit.ManifestOf(command.Arguments).Scope;
-        var last = keys.LastIn(command.Arguments);
-        for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step) sink.Add(command.Arguments[i]);
-        var target = keys.DestinationIn(command.Arguments);
-        if (target > 0) sink.Add(command.Arguments[target]);
+        foreach (var key in keys.In(command.Arguments)) sink.Add(key);
         return scope;
     }
 }

@@ -98,11 +98,20 @@ internal sealed class BlockedClientRegistry : IChangeListener
                 client.UnnotifiedUpTo = LogIndex.Max(client.UnnotifiedUpTo, written);
             if (LogIndex.Min(client.UnnotifiedUpTo, written) > state.AppliedIndex && IsAmongFirst(client.Entries[i], 1))
                 return true;
-            var item = state.Find(client.Keys[i], client.Database);
-            if (item is null && state.Peek(client.Keys[i], client.Database) is not null && IsAmongFirst(client.Entries[i], 1))
-                return true; // The key is being written, so only the log knows the outcome.
+            var item = state.Find(client.Keys[i], client.Database, ItemAccess.Copy);
+            var isBeingWritten = item is null && state.Peek(client.Keys[i], client.Database, ItemAccess.View) is not null;
+            if (isBeingWritten && IsAmongFirst(client.Entries[i], 1))
+                return true; // Only the log knows the outcome.
             if (client.IsNew && item is not null && item.Type != client.Command.ReadyType)
                 return true;
+
+            // Only an attempt can load a cold value. Each reader of a stream may wait for other entries.
+            if (item is ColdItem && item.Type == client.Command.ReadyType
+                && (item.Type == ItemType.Stream || IsAmongFirst(client.Entries[i], 1)))
+            {
+                return true;
+            }
+
             if (client.Command.CountAvailable(arguments, i, item, state) is > 0 and var available
                 && IsAmongFirst(client.Entries[i], available))
             {

@@ -171,12 +171,12 @@ internal sealed class BlockingState(
         ShardState? shard = null;
         Action<Item?> pin = item =>
         {
-            found = item?.Pin();
+            found = item as ColdItem ?? item?.Pin();
             shard = view.State.Shard;
         };
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
-            if (!view.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
+            if (!view.Reads.TryBorrow(blocked.Keys[i], pin, new RecordItem(), blocked.Database) || found is ColdItem
                 || shard?.AccessTo(HashSlot.Of(blocked.Keys[i])) is not (null or SlotAccess.Served)
                 || blocked.Command.CountAvailable(arguments, i, found, view.State) > 0)
             {

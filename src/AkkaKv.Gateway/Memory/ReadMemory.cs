@@ -28,6 +28,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     private const int FramingBytes = 1024;
 
     private long _allowedBytes;
+    private long _valueBytes;
 
     /// <summary>The largest allowance that was too small for the current read; 0 if none was.</summary>
     private long _exceededBytes;
@@ -43,8 +44,8 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     /// <summary>The allowance for which the read waits; 0 until one was too small.</summary>
     private long RaisedBytes => _exceededBytes == 0 ? 0 : Math.Min(AllowanceBytesMax, Math.Max(RaisedBytesMin, 4 * _exceededBytes));
 
-    /// <summary>The memory of the request, of the keys that it looks up, and of the copy that a transaction reads from.</summary>
-    private long InputBytes => requests.HeldBytes + (context.Client.Transaction is { IsOpen: true } transaction
+    /// <summary>The memory of the request, of the keys and cold values that it looks up, and of a transaction's copy.</summary>
+    private long InputBytes => requests.HeldBytes + _valueBytes + (context.Client.Transaction is { IsOpen: true } transaction
         ? transaction.Bytes + (transaction.CanBePinned ? transaction.Lookups!.Value * KeyBytes : 0)
         : (long)requests.Arguments.Count * KeyBytes);
 
@@ -53,6 +54,13 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     {
         var bytes = (context.Client.Transaction?.MemoryBytes ?? 0) + WatchList.MemoryBytesOf(requests.Arguments.Count, requests.Bytes);
         return context.Reservation.ReserveUnlessSmall(bytes + requests.Input.Bytes);
+    }
+
+    /// <summary>Reserves the memory for all cold values of the read.</summary>
+    public ReserveOutcome ReserveForValues(long bytes)
+    {
+        _valueBytes = bytes;
+        return context.Reservation.ReserveUnlessSmall(InputBytes);
     }
 
     /// <summary>An allowance counts twice, because it limits the reply and the temporary memory separately.</summary>
@@ -110,6 +118,7 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     public void EndCommand()
     {
         _exceededBytes = 0;
+        _valueBytes = 0;
         NeededBytes = 0;
     }
 

@@ -493,6 +493,8 @@ internal sealed class CommandProcessor : IDisposable
             DelayOrFail(new(reason, CommandWait.TimeoutOf(_context.Settings.RequestTimeout)) { Error = StatusErrors.DiskBehind }),
         WaitReason.Shards => _queries.AskShards(Requests, Waits, _current),
         WaitReason.Memory => Waits.AwaitMemory(),
+        WaitReason.Values when _reads.Cold.Error is { } error => _current.Fail(error),
+        WaitReason.Values => AwaitMemory(_reads.Cold.Reserve()) ?? Waits.AwaitValues(),
         _ => throw new UnreachableException($"A read does not wait for {reason}."),
     };
 

@@ -51,6 +51,7 @@ internal sealed class ProcessorWaits(
     public void ReleaseShared()
     {
         reads.ReleasePermit();
+        reads.Cold.Release();
         writes.ReleaseBuffer();
         if (ReferenceEquals(Next, _afterMemoryWait))
             Next = null;
@@ -133,6 +134,7 @@ internal sealed class ProcessorWaits(
         if (context.Replies.Length > 0)
             return ProcessorStep.Send;
         reads.ReleasePermit();
+        reads.Cold.Release();
         writes.ReleaseBuffer();
         ChargeBeforeWait();
         if (context.Reservation.Await(context.Now, mayWait: !IsDraining && context.Client.User is not null) is not { } until)
@@ -140,6 +142,15 @@ internal sealed class ProcessorWaits(
         Next = _afterMemoryWait ??= AwaitMemory;
         Current = (WaitReason.Memory, until);
         return ProcessorStep.Wait;
+    }
+
+    /// <summary>Waits for the cold values that a read has lacked, and then starts it over.</summary>
+    public ProcessorStep AwaitValues()
+    {
+        reads.ReleasePermit();
+        var step = Suspend(static () => ProcessorStep.Continue);
+        reads.Cold.Load();
+        return step;
     }
 
     /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>

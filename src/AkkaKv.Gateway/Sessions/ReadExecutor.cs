@@ -59,6 +59,8 @@ internal sealed class ReadExecutor(
     /// <summary>Repeats the read that returned <see cref="ReadOutcome.NeedsReplica"/>. Runs on the replica's thread.</summary>
     public Action<KeyValueState> OnReplica => field ??= ReadOnReplica;
 
+    public ColdRead Cold => field ??= new ColdRead(context, _memory);
+
     /// <summary>The result of the most recent attempt.</summary>
     public ReadOutcome Outcome { get; private set; }
 
@@ -99,6 +101,7 @@ internal sealed class ReadExecutor(
         {
             Reads = context.View.State.Reads,
             Cache = queries.Cache,
+            Values = IsKeyRead ? null : Cold.Values,
             Database = context.Client.Database,
         };
 
@@ -132,9 +135,9 @@ internal sealed class ReadExecutor(
         var database = context.Client.Database;
         using (pinned)
         {
-            var isWithinLimits = pinned is PinnedTransaction transaction
-                ? PinnedReply.TryWrite(context, transaction, environment)
-                : Operation.TryReadPinned(requests.Arguments, (ReadSet)pinned, context.Replies, environment);
+            var isWithinLimits = TryReadPinned(pinned, environment);
+            if (WaitsForValues())
+                return Outcome;
             if (isWithinLimits || (!_memory.TryRaise() && IsLarge))
             {
                 Outcome = ReadOutcome.Done;
@@ -223,11 +226,41 @@ internal sealed class ReadExecutor(
         IsLarge = false;
         queries.EndCommand();
         _memory.EndCommand();
+        Cold.Release();
         Unpin();
         ReleasePermit();
     }
 
     public void Dispose() => EndCommand();
+
+    private bool TryReadPinned(IPinnedRead pinned, in ReadEnvironment environment)
+    {
+        try
+        {
+            return pinned is PinnedTransaction transaction
+                ? PinnedReply.TryWrite(context, transaction, environment)
+                : Operation.TryReadPinned(requests.Arguments, (ReadSet)pinned, context.Replies, environment);
+        }
+        catch (ColdValueException failure)
+        {
+            // A query loads its documents by itself.
+            context.Replies.LengthMax = long.MaxValue;
+            context.AbandonReply();
+            context.Replies.Error(failure.Error);
+            return true;
+        }
+    }
+
+    /// <summary>Returns true, and discards the attempt, if it has lacked a cold value.</summary>
+    private bool WaitsForValues()
+    {
+        if (!Cold.IsIncomplete)
+            return false;
+        context.DiscardReply();
+        Unpin();
+        WaitFor(WaitReason.Values);
+        return true;
+    }
 
     private void ReadOnReplica(KeyValueState state)
     {
@@ -313,7 +346,7 @@ internal sealed class ReadExecutor(
         switch (_kind)
         {
             case RouteKind.KeyRead:
-                ReadKey(state.Peek(FirstKey, context.Client.Database));
+                ReadKey(state.Peek(FirstKey, context.Client.Database, ItemAccess.Copy));
                 break;
             case RouteKind.StoreRead:
                 ReadKeys(state);
@@ -328,6 +361,8 @@ internal sealed class ReadExecutor(
                 Resolve(state);
                 break;
         }
+
+        WaitsForValues();
     }
 
     /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
@@ -342,13 +377,16 @@ internal sealed class ReadExecutor(
             return;
         }
 
+        if (Cold.IsIncomplete)
+            return;
+
         // A transaction that exceeds its budget has no reply. Only a pinned one has the replies of its local commands.
         var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, context.ReplyBytes) : context.ReplyBytes > 0;
         if (isWithinBudget && (transaction.LocalCommands is null || !TransactionReply.IsExecuted(context.Reply)))
             return;
         IsLarge |= !hasInlineBudget;
         if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
-            EscalateOrWait(transaction.Pin(state, environment.Now));
+            EscalateOrWait(transaction.Pin(state, environment.Now, environment.Values));
         else
             Escalate(null);
     }
@@ -386,6 +424,10 @@ internal sealed class ReadExecutor(
             return;
         var operation = Operation;
         var arguments = requests.Arguments;
+        if (item is ColdItem cold && !operation.IgnoresValues(arguments))
+            item = Cold.Find(cold);
+        if (WaitsForValues())
+            return;
         if (ReadSet.CanRunInline(operation, arguments, item))
         {
             var isDone = operation.TryReadInline(arguments, item, context.Replies, Environment, out var work);
@@ -403,11 +445,11 @@ internal sealed class ReadExecutor(
             return;
         var operation = Operation;
         var arguments = requests.Arguments;
-        var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database);
+        var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database, Cold.Values);
         Keys = readSet.CountKeys();
         if (queries.FindWaitReason(operation, arguments, readSet, Caller) is { } reason)
             WaitFor(reason);
-        else if (!readSet.IsInline || !TryReadInline(readSet))
+        else if (!Cold.IsIncomplete && (!readSet.IsInline || !TryReadInline(readSet)))
             Escalate(operation is ScriptOperation ? null : readSet);
         if (_pinned is null)
             readSet.Dispose();
@@ -442,10 +484,11 @@ internal sealed class ReadExecutor(
             return;
         if (!context.Client.Blocking.IsBlocked)
             requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
+        var database = context.Client.Database;
         if (state.Shard?.FindUnserved(Operation, requests.Arguments) is not null)
             WaitFor(WaitReason.Slot); // The stream may be about to arrive, so its absence here means nothing.
-        else
-            requests.Rewritten = blocking.ResolveRelativeIds(requests.Arguments, state, context.Client.Database);
+        else if (blocking.ResolveRelativeIds(requests.Arguments, state, database, Cold.Values) is var ids && !Cold.IsIncomplete)
+            requests.Rewritten = ids;
     }
 
     /// <summary>Reads a bounded part of the change log from disk.</summary>

@@ -126,7 +126,8 @@ internal sealed class RequestCursor(
     }
 
     /// <summary>Collects the keys of the upcoming reads in a loop's prefetcher.</summary>
-    public void ScanAhead(Lookahead lookahead) => _prefetched = lookahead.Scan(Input.Unread, view.State, client.Database);
+    public void ScanAhead(Lookahead lookahead) =>
+        _prefetched = lookahead.Scan(Input.Unread, view.State, client.Database, loadsValues: client.User is not null);
 
     /// <summary>Prefetches the keys of the next reads if the current request is a read, and more input follows.</summary>
     public void Prefetch(ILoopResources loop, bool hasPendingWrites)

@@ -43,4 +43,7 @@ internal enum WaitReason : byte
 
     /// <summary>The store is new, and its feature level is about to be raised.</summary>
     Level,
+
+    /// <summary>The read needs values that are only on disk.</summary>
+    Values,
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway.PubSub;
 
 namespace AkkaKv.Gateway.Transactions;
@@ -65,7 +66,7 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
             return;
         foreach (var registration in _keys.All)
         {
-            if (state.Peek(registration.Name, database) is not null)
+            if (state.Peek(registration.Name, database, ItemAccess.View) is not null)
                 _swappedIn.AddRange(registration.Members.Where(key => key.Database == database));
         }
     }

@@ -325,10 +325,10 @@ internal sealed class TransactionQueue(
     }
 
     /// <summary>Pins a transaction for which <see cref="Read"/> has just checked the slot and the watched keys.</summary>
-    public PinnedTransaction Pin(KeyValueState state, long now)
+    public PinnedTransaction Pin(KeyValueState state, long now, LoadedValues? values)
     {
         Invariant.Holds(CanBePinned);
-        return new(_commands.Written.ToArray(), state, now);
+        return new(_commands.Written.ToArray(), state, now, values);
     }
 
     /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>

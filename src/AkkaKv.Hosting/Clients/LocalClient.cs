@@ -88,11 +88,23 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 
     private async Task<ClientReply> ReadAsync(IActorRef replica, Request request, CancellationToken cancellation)
     {
-        ClientReply reply = default;
-        return view.Reads.TryGet(request.Arguments[1], item => reply = request.Read(item, view))
-            ? reply
-            : await SendToReplicaAsync(replica, call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation)
-                .ConfigureAwait(false);
+        while (true)
+        {
+            ClientReply reply = default;
+            if (!view.Reads.TryBorrow(request.Arguments[1], item => reply = request.Read(item, view), new RecordItem(), database: 0))
+            {
+                reply = await SendToReplicaAsync(replica, call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation)
+                    .ConfigureAwait(false);
+            }
+
+            if (request.Values is not { IsIncomplete: true } values)
+                return reply;
+            if (values.Failure is { } failure)
+                throw KeyValueStoreException.FromError(failure.Error);
+            var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            values.Load(isForLog: false, loaded.SetResult);
+            await loaded.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
     }
 
     private Task<ClientReply> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
@@ -132,9 +144,14 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 
         public ReadOnlyMemory<byte> Key => _request[1];
 
+        /// <summary>Null unless a read has found its value cold.</summary>
+        public LoadedValues? Values { get; private set; }
+
         /// <summary>Executes a read-only command. Its reply has the form of a write's.</summary>
         public ClientReply Read(Item? item, ReplicaView view)
         {
+            if (item is ColdItem cold && !operation.IgnoresValues(Arguments))
+                item = (Values ??= new LoadedValues(cold.Address.File.Store)).Find(cold, ItemAccess.Open);
             using var reply = new ReplyWriter(256) { IsResp3 = true };
             var access = view.State.Shard?.Admit(operation, Arguments, reply) ?? SlotAccess.Served;
             var environment = new ReadEnvironment(valueBytesMax + 1024, 0, Random.Shared.NextInt64(), view.State.UsageClock);
@@ -161,7 +178,8 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
             _reply.TrySetResult(reply);
         }
 
-        public void OnReadable(KeyValueState state) => _reply.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
+        public void OnReadable(KeyValueState state) =>
+            _reply.TrySetResult(request.Read(state.Find(request.Arguments[1], database: 0, ItemAccess.Copy), view));
 
         public void OnRefused(ReplyStatus status) => _reply.TrySetResult(new ClientReply(status, default));
     }

@@ -352,8 +352,19 @@ public sealed record KeyValueStoreOptions
         CommandMemoryBytesMax = CommandMemoryBytesMax,
         MemoryBytesMax = MaxMemory,
         LowestMemoryBytesMax = LowestMaxMemory,
+        DataBytesMax = !Tiering ? 0 : MaxData > 0 ? MaxData : Core.State.ServerLimits.FigureMax,
+        DropsAllValues = IsAlwaysCold,
         EvictionPolicy = MaxMemoryPolicy,
     };
+
+    /// <summary>True to keep only the keys and the busy values in memory. <see cref="MaxMemory"/> then bounds what is resident.</summary>
+    internal bool Tiering { get; init; }
+
+    /// <summary>With <see cref="Tiering"/>, the limit for all data, in bytes; 0 for no limit.</summary>
+    internal long MaxData { get; init; }
+
+    /// <summary>With <see cref="Tiering"/>, true to make every value cold as soon as possible. That is slow, and only for tests.</summary>
+    internal bool IsAlwaysCold { get; init; }
 
     /// <inheritdoc cref="ReplicationSettings.LowestMemoryBytesMax"/>
     internal long LowestMaxMemory { get; init; }

@@ -43,7 +43,7 @@ internal sealed class ShrinkTrimmer : IDisposable
 
     private void Step()
     {
-        var used = _store.View.State.MemoryBytes;
+        var used = _store.View.State.ResidentBytes;
         _peak = Math.Max(_peak, used);
         if (_peak - used >= Math.Max(DecreaseBytesMin, _peak / 8))
             (_decrease, _peak, _collectionsLeft, _waitingCollectionsLeft) = (_peak - used, used, Collections, WaitingCollectionsMax);

@@ -18,10 +18,11 @@ internal sealed class ItemLookup(byte[] key, int database) : IClientReadSink
     {
         var actors = await store.Startup.EnterAsync(cancellation).ConfigureAwait(false);
         actors.Replica.Tell(new ClientRead(ReadScope.Key, key, this), ActorRefs.NoSender);
-        return await LocalClient.WaitAsync(_item.Task, store.View, store.Options.RequestTimeout, cancellation).ConfigureAwait(false);
+        var item = await LocalClient.WaitAsync(_item.Task, store.View, store.Options.RequestTimeout, cancellation).ConfigureAwait(false);
+        return item is ColdItem cold ? cold.Read(ItemAccess.Copy) : item;
     }
 
-    public void OnReadable(KeyValueState state) => _item.TrySetResult(state.Find(key, database));
+    public void OnReadable(KeyValueState state) => _item.TrySetResult(state.Find(key, database, ItemAccess.Copy));
 
     public void OnRefused(ReplyStatus status) => _item.TrySetException(new TimeoutException());
 }

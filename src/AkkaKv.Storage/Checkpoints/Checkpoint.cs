@@ -74,6 +74,7 @@ internal sealed class Checkpoint
         {
             view.Dispose();
             foreach (var table in _tables) table.End(isDurable);
+            if (isDurable) _snapshots.DataFiles.Values?.OnCheckpointWritten();
             _tables.Clear();
             _earlierFiles.Dispose();
             (_view, Stage) = (null, isDurable ? CheckpointStage.Written : CheckpointStage.Failed);

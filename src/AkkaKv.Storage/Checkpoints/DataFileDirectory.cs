@@ -21,6 +21,9 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
 
     public DiskReserve Reserve => reserve;
 
+    /// <summary>Null unless the server has tiering.</summary>
+    public ValueStore? Values { get; set; }
+
     /// <summary>Registers the files that a start finds.</summary>
     public void AddExisting()
     {

@@ -62,6 +62,7 @@ internal sealed class SnapshotDirectory
         lock (_namesLock)
         {
             var reader = SnapshotFileReader.Open(_files, FileNames.Snapshot(index.Value));
+            reader.Values = DataFiles.Values;
             lock (_lock)
             {
                 // Nothing is registered, and nothing is deleted, before the log has been recovered.
@@ -138,7 +139,6 @@ internal sealed class SnapshotDirectory
     /// <summary>Deletes all snapshots except the current one. Called at startup, when any newer file was never made current.</summary>
     internal void DropAllExcept(LogIndex index)
     {
-        DataFiles.AddExisting();
         if (index != LogIndex.Zero)
         {
             using var reader = Open(index);

@@ -49,6 +49,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public IReadOnlyList<DataFile> DataFiles => field ??= FindDataFiles();
 
+    /// <inheritdoc cref="SnapshotReader.Values"/>
+    internal ValueStore? Values { get; set; }
+
     internal Action? OnClosed { get; set; }
 
     /// <exception cref="DamagedDataException">The file is missing, or its header or length is invalid.</exception>
@@ -98,6 +101,7 @@ internal sealed class SnapshotFileReader : IDisposable
         progress ??= new LoadProgress();
         (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length + DataFiles.Sum(static file => file.Length));
         reader.DataFiles = ReadDataFile;
+        reader.Values = Values;
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
         Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
         for (var first = 0L; first < _frames; first += FramesPerRead)

@@ -22,7 +22,7 @@ internal sealed record CheckpointMutant(string Name, string Violation)
         {
             BeforeEntry = ForSavedKeys(static (saved, now) =>
             {
-                if (now is null) saved.File.Change(saved.Item, saved.Place.Entry, +1);
+                if (now is null) saved.File.Change(KeySize.Of(saved.Item), saved.Place.Entry, +1);
             }),
         },
         StaysClean("a record that is edited in place", static (old, now) => now is RecordItem && now.Location == old.Location),

@@ -17,7 +17,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
 
     private readonly ServerLimits _own = new(
         settings.MemoryBytesMax, settings.LowestMemoryBytesMax == 0 ? 0 : settings.MemoryBytesMax, settings.LowestMemoryBytesMax,
-        settings.Heap.Limit);
+        settings.Heap.Limit, settings.DataBytesMax);
 
     private Message.LimitMemory? _announced;
     private Instant _announcedUntil;
@@ -46,7 +46,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     /// Returns this server's limit for a large command (rule R27). Logged limits lower it only when the command is applied.
     /// </summary>
     public long CommandBytesMax(KeyValueState state) => !state.HasMemoryLimits
-        ? Math.Min(settings.CommandMemoryBytesMax, _own.Heap.CommandBytesBeside(state.MemoryBytes - state.Uploads.MemoryBytes))
+        ? Math.Min(settings.CommandMemoryBytesMax, _own.Heap.CommandBytesBeside(state.ResidentBytes - state.Uploads.MemoryBytes))
         : settings.CommandMemoryBytesMax;
 
     /// <summary>Returns the size of the data at this server, and the limit in effect.</summary>

@@ -85,6 +85,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         }
     } = MemoryAllowance.Unlimited;
 
+    public LoadBudget Loads { get; } = new();
+
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }
 

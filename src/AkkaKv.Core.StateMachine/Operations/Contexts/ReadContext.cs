@@ -68,6 +68,8 @@ internal readonly ref struct ReadContext
         var item = State is not null ? State.Find(key, database, access)
             : _readSet is null ? _item
             : _readSet.Find(arguments, key, needsElements);
+        if (item is ColdItem cold && State is not null && inner?.IgnoresValues(arguments) != true)
+            item = Inputs.Values is { } values ? values.Find(cold, access) : cold.Load(access);
         if (CountsAsAccess && item is not null && inner?.CountsAsAccess != false)
             Inputs.Reads?.Record(item, database, Inputs.UsageClock, (ulong)Inputs.RandomSeed);
         return item;

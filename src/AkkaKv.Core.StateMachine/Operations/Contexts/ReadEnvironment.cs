@@ -47,6 +47,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>Null in scripts and transactions, and for commands without a cursor.</summary>
     public ICursorSink? Cursor { get; init; }
 
+    /// <summary>Collects the cold values of keys that are not known in advance; null to wait for each.</summary>
+    public LoadedValues? Values { get; init; }
+
     public ILocalCache? Cache { get; init; }
 
     /// <summary>True for a transaction that cannot be pinned, and so goes through the log if it exceeds its budget.</summary>

@@ -44,7 +44,8 @@ internal sealed class ReadSet : IPinnedRead
 
     private ReadSet(IDerivedView derived) => (Derived, IsSlow) = (derived, true);
 
-    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database, IDerivedView? derived)
+    private ReadSet(
+        Operation operation, RequestArguments arguments, KeyValueState state, int database, IDerivedView? derived, LoadedValues? values)
     {
         Database = database;
         _keys = operation.Keys;
@@ -52,6 +53,7 @@ internal sealed class ReadSet : IPinnedRead
         if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
         Derived = derived ?? operation.OpenDerived(state, arguments);
         IsSlow = Derived is not null;
+        if (IsSlow && state.HasColdValues) IsInline = false;
         if (!NamesItsKeys(operation))
         {
             State = state;
@@ -65,6 +67,8 @@ internal sealed class ReadSet : IPinnedRead
         for (var i = 0; i < _items.Length; i++)
         {
             _items[i] = state.Find(arguments[first + (i * _keys.Step)], database, ItemAccess.View);
+            if (_items[i] is ColdItem cold && !operation.IgnoresValues(arguments))
+                _items[i] = values is null ? cold.Load() : values.Find(cold, ItemAccess.View);
             bytes += BytesOf(operation, _items[i]);
         }
 
@@ -97,16 +101,18 @@ internal sealed class ReadSet : IPinnedRead
     internal KeyValueState? State { get; }
 
     /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
-    public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0)
+    /// <param name="values">Collects the cold values; null to wait for each. The read must not run if any is missing.</param>
+    public static ReadSet Of(
+        Operation operation, RequestArguments arguments, KeyValueState state, int database = 0, LoadedValues? values = null)
     {
-        var readSet = new ReadSet(operation, arguments, state, database, derived: null);
+        var readSet = new ReadSet(operation, arguments, state, database, derived: null, values);
         if (!readSet.IsInline) readSet.Pin();
         return readSet;
     }
 
     /// <summary>Looks up the keys of a valid command. Its transaction owns the view, and must call <see cref="PinAll"/>.</summary>
-    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IDerivedView? derived) =>
-        new(command.Operation, command.Arguments, state, command.Database, derived) { IsInTransaction = true };
+    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IDerivedView? derived, LoadedValues? values) =>
+        new(command.Operation, command.Arguments, state, command.Database, derived, values) { IsInTransaction = true };
 
     /// <summary>Pins the items of several reads. Returns what counts them, which the caller disposes, or null.</summary>
     public static SlowRead? PinAll(ReadOnlySpan<ReadSet> readSets, KeyValueState? state)
@@ -159,7 +165,7 @@ internal sealed class ReadSet : IPinnedRead
         foreach (var item in _items)
         {
             if (item is RecordItem) recordBytes += item.MemoryBytes;
-            else objectBytes += item?.MemoryBytes ?? 0;
+            else if (item is not ColdItem) objectBytes += item?.MemoryBytes ?? 0;
         }
     }
 
@@ -168,6 +174,7 @@ internal sealed class ReadSet : IPinnedRead
         (IsInline, _slowRead) = (false, slowRead);
         for (var i = 0; i < _items.Length; i++)
         {
+            if (_items[i] is ColdItem) continue; // The command ignores its value.
             if (slowRead is { HoldsRecords: true } && _items[i] is RecordItem record) record.Stamp = default;
             else _items[i] = _items[i]?.Pin();
             if (slowRead is not null && _items[i] is { } item && HeldItems.IsShared(item)) slowRead.Items.Add(Database, item);

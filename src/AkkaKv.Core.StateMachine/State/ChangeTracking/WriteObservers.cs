@@ -21,6 +21,9 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
 {
     private IWriteObserver[] _observers = observers;
 
+    /// <summary>Grows with every write of a key, but not by the same amount on all replicas.</summary>
+    public long Writes { get; private set; }
+
     public void Add(IWriteObserver observer) => _observers = [.. _observers, observer];
 
     public void Remove(IWriteObserver observer) => _observers = Array.FindAll(_observers, other => other != observer);
@@ -31,6 +34,7 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
     /// <inheritdoc cref="IWriteObserver.OnWrite"/>
     public void OnWrite(int database, Item? old, Item? item)
     {
+        Writes++;
         foreach (var observer in _observers) observer.OnWrite(database, old, item);
     }
 

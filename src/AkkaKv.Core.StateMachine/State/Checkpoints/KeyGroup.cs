@@ -3,42 +3,17 @@ namespace AkkaKv.Core.State;
 /// <summary>Counts the keys of one table that are in the same data file, or that wait for the same checkpoint.</summary>
 internal class KeyGroup
 {
-    /// <summary>The longest string that is not <see cref="IsLarge"/>. An ordinary entry changes few of these.</summary>
-    private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
+    public KeySize Size { get; private set; }
 
-    public long Count { get; private set; }
+    public long Count => Size.Count;
 
-    /// <summary>The sum of the keys' <see cref="Item.SnapshotBytes"/>.</summary>
-    public long Bytes { get; private set; }
-
-    /// <summary>The part of <see cref="Bytes"/> that is in large values.</summary>
-    public long LargeBytes { get; private set; }
-
-    /// <summary>The part of <see cref="Bytes"/> that is neither in large values nor in records.</summary>
-    public long LongStringBytes { get; private set; }
-
-    /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
-    public static bool IsLarge(Item item) =>
-        item.Location.Address.IsObject && (item.Type != ItemType.String || item.SnapshotBytes > OrdinaryStringBytesMax);
+    public long Bytes => Size.Bytes;
 
     /// <summary>Adds a key if the sign is +1, and removes it if it is -1.</summary>
     /// <param name="entry">See <see cref="Place.Entry"/>.</param>
-    public virtual void Change(Item item, int entry, int sign)
-    {
-        var bytes = sign * item.SnapshotBytes;
-        Count += sign;
-        Bytes += bytes;
-        if (IsLarge(item)) LargeBytes += bytes;
-        else if (item.Location.Address.IsObject) LongStringBytes += bytes;
-    }
+    public virtual void Change(in KeySize key, int entry, int sign) => Size = Size.Plus(key, sign);
 
-    public void AddAll(KeyGroup other)
-    {
-        Count += other.Count;
-        Bytes += other.Bytes;
-        LargeBytes += other.LargeBytes;
-        LongStringBytes += other.LongStringBytes;
-    }
+    public void AddAll(KeyGroup other) => Size = Size.Plus(other.Size, +1);
 }
 
 /// <summary>The keys whose current versions are in one data file. The file's other items are dead.</summary>
@@ -81,10 +56,10 @@ internal sealed class FileGroup(ushort number) : KeyGroup
 
     public bool IsLive(int entry) => entry / 8 < _live.Length && (_live[entry / 8] & (1 << (entry % 8))) != 0;
 
-    public override void Change(Item item, int entry, int sign)
+    public override void Change(in KeySize key, int entry, int sign)
     {
         Invariant.Holds(IsLive(entry) == sign < 0);
-        base.Change(item, entry, sign);
+        base.Change(key, entry, sign);
         if (entry / 8 >= _live.Length) Array.Resize(ref _live, Math.Min(DataFile.CountMax / 8, 2 * ((entry / 8) + 1)));
         _live[entry / 8] ^= (byte)(1 << (entry % 8));
     }

@@ -31,7 +31,12 @@ internal sealed class TableFiles
     public Place Dirty { get; private set; } = new(1);
 
     public StateSize Size =>
-        new(_all.Bytes, _dirty.Bytes, _all.LargeBytes, _dirty.LargeBytes, _all.LongStringBytes - _dirty.LongStringBytes);
+        new(_all.Bytes, _dirty.Bytes, _all.Size.LargeBytes, _dirty.Size.LargeBytes, _all.Size.LongStringBytes - _dirty.Size.LongStringBytes);
+
+    /// <inheritdoc cref="KeySize.SeparableBytes"/>
+    public long SeparableBytes => _all.Size.SeparableBytes;
+
+    public long DirtySeparableBytes => _dirty.Size.SeparableBytes;
 
     /// <summary>Returns the groups that have a file. For any thread.</summary>
     public List<FileGroup> ListFiles()
@@ -56,14 +61,16 @@ internal sealed class TableFiles
             if (old is not null)
             {
                 if (_capture?.TryPreserve(old.Hash, old.Location.Address, address) == true) capture = _capture;
-                Leave(old.Location.Address, old);
-                _all.Change(old, 0, -1);
+                var size = KeySize.Of(old);
+                Leave(old.Location.Address, size);
+                _all.Change(size, 0, -1);
             }
 
             if (item is not null)
             {
-                Enter(address, item, Dirty);
-                _all.Change(item, 0, +1);
+                var size = KeySize.Of(item);
+                Enter(address, size, Dirty);
+                _all.Change(size, 0, +1);
             }
         }
 
@@ -128,8 +135,9 @@ internal sealed class TableFiles
     /// <summary>Records where a key has been written. With the group 0, the key becomes dirty.</summary>
     public void Move(BlockAddress address, Item item, Place place)
     {
-        Leave(address, item);
-        Enter(address, item, place.Group == 0 ? Dirty : place);
+        var size = KeySize.Of(item);
+        Leave(address, size);
+        Enter(address, size, place.Group == 0 ? Dirty : place);
     }
 
     /// <summary>Hands the dirty keys over to a capture, and returns their group.</summary>
@@ -184,17 +192,17 @@ internal sealed class TableFiles
             if (numbers[number]) _groups[number] = group;
     }
 
-    private void Enter(BlockAddress address, Item item, Place place)
+    private void Enter(BlockAddress address, in KeySize size, Place place)
     {
         Places[address] = place;
-        _groups[place.Group]!.Change(item, place.Entry, +1);
+        _groups[place.Group]!.Change(size, place.Entry, +1);
     }
 
-    private void Leave(BlockAddress address, Item item)
+    private void Leave(BlockAddress address, in KeySize size)
     {
         var place = Places[address];
         Invariant.Holds(place != default);
-        _groups[place.Group]!.Change(item, place.Entry, -1);
+        _groups[place.Group]!.Change(size, place.Entry, -1);
         Places[address] = default;
     }
 }

@@ -99,6 +99,8 @@ internal sealed class Databases
     /// <summary>What the items of all databases take on disk.</summary>
     public StateSize Size => Sum(static keyspace => keyspace.Table.Files.Size);
 
+    public TierSize Tiers => Sum(static keyspace => keyspace.Number == SystemDatabase ? default : TierSize.Of(keyspace.Table));
+
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static keyspace => keyspace.Evicted);
 

@@ -6,6 +6,9 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal interface ITableObserver
 {
+    /// <summary>Returns true if any change of an item makes the observer read its value.</summary>
+    bool ReadsValueOf(Item item);
+
     /// <summary>Called before a collection that is no record may be changed in place. Pinning it prevents that.</summary>
     void OnEditing(CollectionItem item);
 

@@ -81,6 +81,9 @@ internal sealed class KeyTable
     /// </summary>
     public MemoryEstimate Memory => ItemMemory + (_used * HeapSize.Partition) + (EmptyBytes + (HashSlot.Count * sizeof(int)));
 
+    /// <summary>What <see cref="Memory"/> takes of this server's heap.</summary>
+    public long ResidentBytes => Memory.Bytes - Heap.Stubs.SavedBytes;
+
     /// <summary>The part of <see cref="Memory"/> that the items occupy.</summary>
     public MemoryEstimate ItemMemory { get; private set; }
 

@@ -18,12 +18,12 @@ namespace AkkaKv.Core.State;
 /// <param name="LocalBytes">The memory that only the leader's server has measured: its derived state and unused slabs.</param>
 internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)
 {
-    /// <summary>Returns the form in which the log and snapshots store the limits: nine decimal numbers, separated by commas.</summary>
+    /// <summary>Returns the form in which the log and snapshots store the limits: nine numbers with commas, or ten with tiering.</summary>
     public byte[] Encode()
     {
-        var (max, weightedMax, weightedMin, (data, command)) = Servers;
-        return Encoding.ASCII.GetBytes(
-            string.Join(',', max, weightedMax, weightedMin, data, command, (int)Policy, LagBytes, FormerMax, LocalBytes));
+        var (max, weightedMax, weightedMin, (data, command), dataMax) = Servers;
+        var text = string.Join(',', max, weightedMax, weightedMin, data, command, (int)Policy, LagBytes, FormerMax, LocalBytes);
+        return Encoding.ASCII.GetBytes(Servers.IsTiered ? string.Join(',', text, dataMax) : text);
     }
 
     /// <summary>Returns null if the bytes are malformed.</summary>
@@ -36,8 +36,10 @@ internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolic
             figures.Add(figure);
         }
 
+        var dataMax = figures.Count == 10 ? figures[^1] : 0;
+        if (dataMax > 0) figures.RemoveAt(figures.Count - 1);
         return figures is [var max, var weightedMax, var weightedMin, var data, var command, var policy, var lag, var former, var index]
-            && new ServerLimits(max, weightedMax, weightedMin, new HeapLimit(data, command)) is { IsValid: true } servers
+            && new ServerLimits(max, weightedMax, weightedMin, new HeapLimit(data, command), dataMax) is { IsValid: true } servers
             && policy < EvictionPolicies.Names.Length
             ? new MemoryLimits(servers, (EvictionPolicy)policy, lag, former, index)
             : null;

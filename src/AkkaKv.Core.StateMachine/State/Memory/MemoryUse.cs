@@ -27,6 +27,12 @@ internal readonly struct MemoryUse
     /// <summary>Eviction may lag by at most <see cref="HeapLimit.CommandBytes"/> divided by this number beyond the data's share.</summary>
     private const int HeapLagDivisor = 4;
 
+    /// <summary>With tiering, what can never be cold leaves <c>max-memory</c> divided by this number to the other values.</summary>
+    private const int ValueShareDivisor = 4;
+
+    /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
+    private readonly long _offloadedBytes;
+
     private readonly KeyValueState _state;
     private readonly MemoryLimits _limits;
 
@@ -40,10 +46,21 @@ internal readonly struct MemoryUse
         (UnweightedMax, Policy) = (Math.Min(max, servers.Heap.DataBytes), policy);
         var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.LocalBytes;
         Max = MemoryFigures.SmallerMax(UnweightedMax, servers.MaxBeside(collectionBytes));
+        HeapBytes = Bytes;
+        if (!servers.IsTiered || !state.Features.HasCheckpoints) return;
+
+        // Resident values fill the data's share, so a command can borrow none of it.
+        var (resident, separable) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), state.Tiers.SeparableBytes);
+        _offloadedBytes = separable - (resident / ValueShareDivisor);
+        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, resident + _offloadedBytes));
+        HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - _offloadedBytes);
     }
 
     /// <summary>The size of the data, with derived state, staged data, uploads and recorded results.</summary>
     public long Bytes { get; }
+
+    /// <summary>What the data counts as in the formulas of the <see cref="Heap"/>. Without tiering, that is its size.</summary>
+    public long HeapBytes { get; }
 
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
     public long UnweightedMax { get; }
@@ -56,9 +73,9 @@ internal readonly struct MemoryUse
     public HeapLimit Heap => _limits.Servers.Heap;
 
     /// <summary>The memory that the smallest heap has left for a command.</summary>
-    public long CommandBytes => Heap.CommandBytesBeside(Bytes);
+    public long CommandBytes => Heap.CommandBytesBeside(HeapBytes);
 
-    public bool IsAtHardLimit => Bytes >= Heap.HardBytes;
+    public bool IsAtHardLimit => HeapBytes >= Heap.HardBytes;
 
     /// <summary>True if evicting keys can bring the data below its limit. An empty cache has no key to evict, but soon will.</summary>
     public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < Max);
@@ -73,7 +90,7 @@ internal readonly struct MemoryUse
         {
             // Uploads and recorded results end without eviction, so they hold up writes only when the heap requires it.
             var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedMax) - (Excess - _state.SessionBytes);
-            var inHeap = Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess);
+            var inHeap = Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess - _offloadedBytes);
             return Math.Min(inCache, inHeap);
         }
     }

@@ -10,24 +10,28 @@ namespace AkkaKv.Core.State;
 /// </param>
 /// <param name="WeightedMin">The size of the data below which <paramref name="WeightedMax"/> does not apply.</param>
 /// <param name="Heap">What the heap can hold.</param>
-internal readonly record struct ServerLimits(long Max, long WeightedMax, long WeightedMin, HeapLimit Heap)
+/// <param name="DataMax">With tiering, the limit of the data including its cold values; otherwise 0.</param>
+internal readonly record struct ServerLimits(long Max, long WeightedMax, long WeightedMin, HeapLimit Heap, long DataMax = 0)
 {
     /// <summary>No figure is larger, so that sums of them do not overflow.</summary>
     public const long FigureMax = 1L << 56;
 
     public static ServerLimits None { get; } = new(0, 0, 0, new HeapTable().Limit);
 
+    public bool IsTiered => DataMax > 0;
+
     public bool IsValid => this is
     {
         Max: >= 0 and <= FigureMax, WeightedMax: >= 0 and <= FigureMax, WeightedMin: >= 0 and <= FigureMax,
-        Heap: { DataBytes: > 0 and <= FigureMax, CommandBytes: > 0 and <= FigureMax },
+        Heap: { DataBytes: > 0 and <= FigureMax, CommandBytes: > 0 and <= FigureMax }, DataMax: >= 0 and <= FigureMax,
     };
 
     public static ServerLimits Smaller(in ServerLimits one, in ServerLimits other) => new(
         MemoryFigures.SmallerMax(one.Max, other.Max),
         MemoryFigures.SmallerMax(one.WeightedMax, other.WeightedMax),
         MemoryFigures.SmallerMax(one.WeightedMin, other.WeightedMin),
-        HeapLimit.Smaller(one.Heap, other.Heap));
+        HeapLimit.Smaller(one.Heap, other.Heap),
+        Math.Min(one.DataMax, other.DataMax));
 
     /// <summary>Returns the size at which data with this many bytes of large collections reaches a limit; 0 if there is none.</summary>
     public long MaxBeside(long collectionBytes) =>

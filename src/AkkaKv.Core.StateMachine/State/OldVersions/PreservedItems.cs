@@ -36,7 +36,7 @@ internal sealed class PreservedItems(ItemAccess access)
     public void Measure(KeyValueState state, KeyTable table)
     {
         if (state.Contains(table)) _held.Measure(state, table);
-        else Volatile.Write(ref _flushedBytes, table.Memory.Bytes);
+        else Volatile.Write(ref _flushedBytes, table.ResidentBytes);
     }
 
     /// <param name="replacement">The key's next address; the default if it has none.</param>

@@ -27,7 +27,7 @@ internal sealed class SlowRead : OldVersionReader
     {
         Items.Measure(state);
         var bytes = 0L;
-        foreach (var table in _tables) bytes += state.Contains(table) ? 0 : table.Memory.Bytes;
+        foreach (var table in _tables) bytes += state.Contains(table) ? 0 : table.ResidentBytes;
         Volatile.Write(ref _flushedBytes, bytes);
     }
 

@@ -57,7 +57,7 @@ internal sealed class SnapshotReader
     /// <summary>If not null, separate values are loaded as stubs, and the state gets a <see cref="Residency"/>.</summary>
     internal ValueStore? Values
     {
-        init => _assembler.Values = value;
+        set => _assembler.Values = value;
     }
 
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>

@@ -8,4 +8,7 @@ internal sealed class ColdValueException(ColdItem item, SnapshotDamagedException
     public ColdItem Item => item;
 
     public bool IsDamage => InnerException is not null;
+
+    /// <summary>The reply to a read.</summary>
+    public string Error => IsDamage ? $"ERR {Message}" : $"TRYAGAIN {Message}";
 }

@@ -15,6 +15,9 @@ internal sealed class Residency : IDisposable
     /// <summary>Any loaded value is promoted while the limit divided by this number is free.</summary>
     private const int AmpleDivisor = 16;
 
+    /// <summary>Promotions may exceed the limit by the limit divided by this number, until the next step drops other values.</summary>
+    private const int OvershootDivisor = 256;
+
     private readonly KeyValueState _state;
     private readonly BlockSampler _sampler;
     private readonly RecordItem _view = new();
@@ -29,6 +32,7 @@ internal sealed class Residency : IDisposable
     /// <summary>The blocks that have been sampled since one could be dropped; null if no block is left to try.</summary>
     private long? _fruitless = 0;
     private long _offsetBytes;
+    private long _checkpoints;
 
     public Residency(KeyValueState state, ValueStore values)
     {
@@ -39,23 +43,27 @@ internal sealed class Residency : IDisposable
 
     public ValueStore Values { get; }
 
-    /// <summary>What <see cref="KeyValueState.MemoryBytes"/> takes of this server's heap.</summary>
-    public long Bytes => _state.MemoryBytes + _offsetBytes - _state.Tables.Sum(static found => found.Table.Heap.Stubs.SavedBytes);
+    /// <summary>The memory of the values' offsets and of the cache.</summary>
+    public long OwnBytes => _offsetBytes + Values.CacheBytes;
 
-    /// <summary>Called when a checkpoint has been written. Its values may be dropped now, and the files that it replaces let go.</summary>
-    public void OnCheckpoint() => (_copied, _fruitless) = (ListCopiedBlocks().GetEnumerator(), 0);
+    /// <summary>False from a checkpoint until the files that it has replaced have been let go.</summary>
+    public bool IsSettled => _copied is null && Values.Checkpoints == _checkpoints;
 
-    /// <summary>Moves <see cref="Bytes"/> toward a limit. Returns true if there is more to do.</summary>
+    /// <summary>Moves <see cref="KeyValueState.ResidentBytes"/> toward a limit. Returns true if there is more to do.</summary>
     public bool Step(long bytesMax)
     {
+        // The values of a new checkpoint may be dropped, and the files that it replaces let go.
+        if (Values.Checkpoints is var count && count != _checkpoints)
+            (_checkpoints, _copied, _fruitless) = (count, ListCopiedBlocks().GetEnumerator(), 0);
         FollowCopies();
-        var excess = Bytes - bytesMax;
-        if (excess > 0 && _fruitless is not null) excess -= Drop(excess);
-        for (var i = 0; i < BlocksPerStep && excess <= 0 && Values.TryTakeAccessed() is var (item, value); i++)
+        var excess = _state.ResidentBytes - bytesMax;
+        if (excess > 0 && _fruitless is not null) excess -= Drop(excess + (bytesMax / OvershootDivisor));
+        for (var left = BlocksPerStep; excess <= bytesMax / OvershootDivisor && Values.TryTakeAccessed() is var (item, value);)
         {
             // A value that is used less often than those that it would displace stays cold, so a scan displaces none.
             var isAmple = excess + item.MemoryBytes <= -bytesMax / AmpleDivisor;
             if (isAmple || item.Usage.IdleAt(_state.UsageClock) < _droppedAfter) excess += Promote(item, value);
+            if (--left == 0) return true;
         }
 
         return _copied is not null || (excess > 0 && _fruitless is not null);

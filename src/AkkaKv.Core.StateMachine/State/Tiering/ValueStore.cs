@@ -1,49 +1,115 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>
-/// Reads the cold values of one state, and keeps the most recent ones for repeated lookups and for promotion. A value is an immutable item
-/// without a location, which <see cref="ColdItem.With"/> makes usable. Thread-safe.
-/// </summary>
+/// <summary>Reads the cold values of one server, and keeps the most recent ones for repeated lookups and promotion. Thread-safe.</summary>
 /// <param name="cacheBytesMax">The memory of the kept values. The last one is kept in any case.</param>
-internal sealed class ValueStore(IDataFiles files, long cacheBytesMax)
+internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long cacheBytesMax)
 {
     private const int ReadAheadBytes = 512 * 1024;
-
-    /// <summary>The memory of a kept value beyond its estimate: its items, and its places in the collections.</summary>
-    private const int CachedOverheadBytes = 512;
 
     /// <summary>The most accesses that wait for <see cref="TryTakeAccessed"/>. Further ones promote nothing.</summary>
     private const int AccessesMax = 4096;
 
+    /// <summary>The most values that are read ahead at once, and the longest. Nobody has reserved memory for them.</summary>
+    private const int PrefetchesMax = 64;
+    private const int PrefetchedBytesMax = 32 * 1024;
+
     private readonly Lock _lock = new();
-    private readonly Dictionary<ValueAddress, Item> _cache = [];
+    private readonly Dictionary<ValueAddress, ValueLoad> _cache = [];
     private readonly Queue<ValueAddress> _oldestFirst = new();
     private readonly Queue<ColdItem> _accessed = new();
+    private volatile LoadedValues? _forEntry;
+    private volatile bool _awaitsCheckpoint;
     private long _cacheBytes;
     private long _reads;
+    private long _checkpoints;
+    private int _prefetches;
 
     public IDataFiles Files => files;
+
+    public IValueReaders Readers => readers;
 
     /// <summary>True to let values of any length become cold, although short ones save no memory. Only tests set it.</summary>
     public bool SeparatesShortValues { get; init; }
 
+    /// <summary>The values of the entry that is being applied. They must not change while they are set here.</summary>
+    public LoadedValues? ForEntry
+    {
+        get => _forEntry;
+        set => _forEntry = value;
+    }
+
+    /// <summary>True while memory is short until a checkpoint has written the dirty values, so that it must not be throttled.</summary>
+    public bool AwaitsCheckpoint
+    {
+        get => _awaitsCheckpoint;
+        set => _awaitsCheckpoint = value;
+    }
+
     /// <summary>The number of values that have been read from the disk.</summary>
     public long Reads => Volatile.Read(ref _reads);
+
+    public long CacheBytes => Volatile.Read(ref _cacheBytes);
+
+    /// <summary>The number of calls of <see cref="OnCheckpointWritten"/>.</summary>
+    public long Checkpoints => Volatile.Read(ref _checkpoints);
+
+    /// <summary>Returns the size of the cache for a <c>max-memory</c>. A larger one would keep values beyond a young collection.</summary>
+    public static long CacheBytesFor(long memoryBytes) => Math.Min(memoryBytes / 64, 2 * 1024 * 1024);
+
+    public void OnCheckpointWritten() => Interlocked.Increment(ref _checkpoints);
 
     /// <summary>Returns a value for a command, from memory or else from the disk.</summary>
     /// <inheritdoc cref="Read" path="/exception"/>
     public Item Load(ColdItem item)
     {
-        Item? value;
-        lock (_lock) value = _cache.GetValueOrDefault(item.Address);
-        value ??= Read(item);
+        if (ForEntry?.ValueAt(item.Address) is { } value) return value;
+        var load = Share(item);
+        load.Run();
+        OnAccessed(item);
+        return load.Value ?? throw load.Failure!;
+    }
+
+    /// <summary>Returns the load of a value if it has succeeded and is still kept; otherwise null.</summary>
+    public ValueLoad? FindLoaded(ColdItem item)
+    {
         lock (_lock)
         {
-            if (_cache.TryAdd(item.Address, value)) OnCached(item.Address, value);
-            if (_accessed.Count < AccessesMax) _accessed.Enqueue(item);
+            if (_cache.GetValueOrDefault(item.Address) is not { Value: not null } load) return null;
+            OnAccessed(item);
+            return load;
         }
+    }
 
-        return value;
+    /// <summary>Returns the load of a value, which the caller must run. One that has failed is replaced.</summary>
+    public ValueLoad Share(ColdItem item)
+    {
+        lock (_lock)
+        {
+            if (!_cache.TryGetValue(item.Address, out var load)) MakeRoomFor(item);
+            return load is { Failure: null } ? load : _cache[item.Address] = new ValueLoad(item);
+        }
+    }
+
+    /// <summary>Starts to load a value that a command is about to need, unless the disk is busy.</summary>
+    public void Prefetch(ColdItem item)
+    {
+        if (item.MemoryBytes > PrefetchedBytesMax || Volatile.Read(ref _prefetches) >= PrefetchesMax) return;
+        if (Share(item) is not { Value: null } load) return;
+        Interlocked.Increment(ref _prefetches);
+        readers.Start(Run, isForLog: false);
+
+        void Run()
+        {
+            load.Run();
+            Interlocked.Decrement(ref _prefetches);
+        }
+    }
+
+    /// <summary>Makes a loaded value a candidate for promotion.</summary>
+    public void OnAccessed(ColdItem item)
+    {
+        lock (_lock)
+            if (_accessed.Count < AccessesMax) _accessed.Enqueue(item);
     }
 
     /// <summary>Reads a value from the disk.</summary>
@@ -76,16 +142,16 @@ internal sealed class ValueStore(IDataFiles files, long cacheBytesMax)
         lock (_lock)
         {
             while (_accessed.TryDequeue(out var item))
-                if (_cache.TryGetValue(item.Address, out var value)) return (item, value);
+                if (_cache.GetValueOrDefault(item.Address)?.Value is { } value) return (item, value);
             return null;
         }
     }
 
-    private void OnCached(ValueAddress address, Item value)
+    private void MakeRoomFor(ColdItem item)
     {
-        _cacheBytes += value.MemoryBytes + CachedOverheadBytes;
+        _cacheBytes += ValueLoad.BytesOf(item);
         while (_cacheBytes > cacheBytesMax && _oldestFirst.TryDequeue(out var oldest) && _cache.Remove(oldest, out var forgotten))
-            _cacheBytes -= forgotten.MemoryBytes + CachedOverheadBytes;
-        _oldestFirst.Enqueue(address);
+            _cacheBytes -= ValueLoad.BytesOf(forgotten.Item);
+        _oldestFirst.Enqueue(item.Address);
     }
 }

@@ -1,0 +1,44 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Keeps the resident data of a server with tiering within <c>max-memory</c> (rule R38). Only what a checkpoint has written can leave
+/// memory, so it asks for one early, and applying waits if the disk is slower than the writes.
+/// </summary>
+internal sealed class ResidencyGuard(ReplicationSettings settings)
+{
+    /// <summary>Applying waits while the limit is exceeded by the limit divided by this number.</summary>
+    private const int SlackDivisor = 32;
+
+    /// <summary>A checkpoint is due when dirty values fill the room for all values divided by this number.</summary>
+    private const int DirtyDivisor = 3;
+
+    /// <summary>True if a checkpoint should begin, because it lets values leave memory.</summary>
+    public bool WantsCheckpoint { get; private set; }
+
+    /// <summary>Returns true if the next entry must wait. It does not if too few values are left to drop, so that deletions work.</summary>
+    public bool MustWait(KeyValueState state)
+    {
+        if (state.Residency is null || !state.Features.HasCheckpoints) return false;
+        var (max, tiers) = (BytesMaxOf(state), state.Tiers);
+        return Math.Min(state.ResidentBytes - max, tiers.SeparableBytes - tiers.SavedBytes) > max / SlackDivisor;
+    }
+
+    /// <summary>Drops and promotes some values. Returns true if there is more to do.</summary>
+    public bool Step(KeyValueState state)
+    {
+        if (state.Residency is not { } residency || !state.Features.HasCheckpoints) return false;
+        var max = BytesMaxOf(state);
+        var hasMore = residency.Step(settings.DropsAllValues ? 0 : max);
+        var tiers = state.Tiers;
+        var room = Math.Max(max / SlackDivisor, max - (state.MemoryBytes - tiers.SeparableBytes));
+        WantsCheckpoint = tiers.DirtyBytes > room / DirtyDivisor || (!hasMore && MustWait(state))
+            || (settings.DropsAllValues && state.Tables.Any(static found => found.Table.Files.Size.DirtyBytes > 0));
+        residency.Values.AwaitsCheckpoint = WantsCheckpoint;
+        return hasMore;
+    }
+
+    private long BytesMaxOf(KeyValueState state) => MemoryFigures.SmallerMax(
+        state.Settings.Override(new MemoryLimit(settings.MemoryBytesMax, settings.EvictionPolicy)).Max, settings.Heap.Limit.DataBytes);
+}

@@ -1,0 +1,27 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>The size of one key, or of several.</summary>
+/// <param name="Bytes">The sum of the keys' <see cref="Item.SnapshotBytes"/>.</param>
+/// <param name="LargeBytes">The part of that in values that are <see cref="IsLarge"/>.</param>
+/// <param name="LongStringBytes">The part of that which is neither in large values nor in records.</param>
+/// <param name="SeparableBytes">The memory that stubs would save in place of all separate values. It is the same on all replicas.</param>
+internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes, long LongStringBytes, long SeparableBytes)
+{
+    /// <summary>The longest string that is not <see cref="IsLarge"/>. An ordinary entry changes few of these.</summary>
+    private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
+
+    public static KeySize Of(Item item)
+    {
+        var (bytes, isLarge) = (item.SnapshotBytes, IsLarge(item));
+        var separable = bytes > DataFileFormat.SeparateBytesMin && DataFileFormat.IsSeparate(item) ? StubTable.SavedBy(item) : 0;
+        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, separable);
+    }
+
+    /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
+    public static bool IsLarge(Item item) =>
+        item.Location.Address.IsObject && (item.Type != ItemType.String || item.SnapshotBytes > OrdinaryStringBytesMax);
+
+    public KeySize Plus(in KeySize other, int sign) => new(
+        Count + (sign * other.Count), Bytes + (sign * other.Bytes), LargeBytes + (sign * other.LargeBytes),
+        LongStringBytes + (sign * other.LongStringBytes), SeparableBytes + (sign * other.SeparableBytes));
+}

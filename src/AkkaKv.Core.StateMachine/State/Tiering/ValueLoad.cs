@@ -1,0 +1,37 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>One read of a cold value, which all that need the value share. Thread-safe.</summary>
+internal sealed class ValueLoad(ColdItem item)
+{
+    /// <summary>The memory beyond the value's estimate: its items, and its places in collections.</summary>
+    private const int OverheadBytes = 512;
+
+    private readonly Lock _reading = new();
+    private volatile Item? _value;
+    private volatile ColdValueException? _failure;
+
+    public ColdItem Item => item;
+
+    /// <summary>Null until the value has been read. It has no location, see <see cref="ColdItem.With"/>.</summary>
+    public Item? Value => _value;
+
+    public ColdValueException? Failure => _failure;
+
+    public static long BytesOf(ColdItem item) => item.MemoryBytes + OverheadBytes;
+
+    /// <summary>Reads the value, or waits for the thread that does. It does not throw if the value is unreadable.</summary>
+    public void Run()
+    {
+        lock (_reading)
+        {
+            try
+            {
+                if (_failure is null) _value ??= item.Address.File.Store.Read(item);
+            }
+            catch (ColdValueException failure)
+            {
+                _failure = failure;
+            }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Memory;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// The cold values of one client's current read (rule R38). An attempt that lacks any is discarded, and the read starts over when they have
+/// been loaded. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class ColdRead(CommandContext context, ReadMemory memory)
+{
+    private LoadedValues? _values;
+
+    /// <summary>Null on a server without tiering.</summary>
+    public LoadedValues? Values => _values ??= context.View.State.Residency is { } residency ? new LoadedValues(residency.Values) : null;
+
+    /// <inheritdoc cref="LoadedValues.IsIncomplete"/>
+    public bool IsIncomplete => _values is { IsIncomplete: true };
+
+    /// <summary>The reply of a read whose value cannot be loaded; otherwise null.</summary>
+    public string? Error => _values?.Failure?.Error;
+
+    public Item? Find(ColdItem item) => (_values ??= new LoadedValues(item.Address.File.Store)).Find(item, ItemAccess.Open);
+
+    public ReserveOutcome Reserve() => memory.ReserveForValues(_values!.Bytes);
+
+    /// <summary>Loads the missing values, and then resumes the client.</summary>
+    public void Load() => _values!.Load(isForLog: false, () => context.Client.Connection.Signal(ClientSignals.Resume));
+
+    /// <summary>Lets go of the values, at the end of the command or before a wait of unknown length.</summary>
+    public void Release()
+    {
+        if (_values is { Bytes: > 0 })
+            _values = null;
+    }
+}
