@@ -18,6 +18,9 @@ internal sealed class ServerRunner
     /// <summary>An environment variable for tests, which sets <see cref="EventLoop.IsPortable"/>.</summary>
     public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
 
+    /// <summary>An environment variable for tests, which sets <see cref="KeyValueStoreOptions.IsAlwaysCold"/>.</summary>
+    public const string ColdVariable = "AKKAKV_TEST_COLD";
+
     /// <summary>How long a stopped server waits for its leave of the Akka.NET cluster. The others remove it later in any case.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
@@ -55,6 +58,8 @@ internal sealed class ServerRunner
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
         EventLoop.IsPortable = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
+        if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable(ColdVariable)))
+            options = options with { Tiering = true, IsAlwaysCold = true };
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = TraceExporter.Start(options);
