@@ -440,7 +440,7 @@ internal sealed class KeyValueActor : ReplicationShell
             failure = storage.MarkDistrusted(back.Message);
         }
 
-        base.Fail(failure);
+        base.Fail(failure is ColdValueException { IsDamage: true } ? new DamagedDataException(failure.Message, failure) : failure);
     }
 
     private static long RandomNonce() => 1 + (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & (long.MaxValue >> 1));

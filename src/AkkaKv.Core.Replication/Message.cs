@@ -298,6 +298,14 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>The sender's state has diverged (rule R25). It requests a snapshot that includes <paramref name="AtLeast"/>.</summary>
     public sealed record RequestSnapshot(Epoch Epoch, LogIndex AtLeast) : Message(Epoch);
 
+    /// <summary>The sender's copy of a cold value is damaged (rule R38).</summary>
+    /// <param name="Applied">An entry after which the key was in this database.</param>
+    public sealed record RequestValue(Epoch Epoch, long Id, LogIndex Applied, byte Database, ReadOnlyMemory<byte> Key, LogIndex Version)
+        : Message(Epoch);
+
+    /// <summary>The answer to <see cref="RequestValue"/>, encoded as at offset 0 of a data file.</summary>
+    public sealed record ValueFound(Epoch Epoch, long Id, ReadOnlyMemory<byte> Value) : Message(Epoch);
+
     /// <summary>One chunk of a snapshot.</summary>
     /// <param name="Epoch">The epoch of the transfer.</param>
     /// <param name="Transfer">The number of the transfer.</param>

@@ -85,6 +85,15 @@ internal abstract record Notice
     /// <summary>This server's state differs from the majority's, and it has stopped serving clients (rule R25).</summary>
     public sealed record StateDiverged(ChecksumMismatch Mismatch) : Notice;
 
+    /// <summary>An entry needs a cold value that cannot be read, so the state is replaced like a diverged one (rule R38).</summary>
+    public sealed record StateUnreadable(string Reason) : Notice;
+
+    /// <summary>Further cold values have been found damaged, among them that of this key.</summary>
+    public sealed record ValuesDamaged(int Count, string Key) : Notice;
+
+    /// <summary>All damaged values have been repaired, overwritten or deleted.</summary>
+    public sealed record ValuesRepaired : Notice;
+
     /// <summary>This server's state was replaced and matches the majority's. It serves clients again.</summary>
     public sealed record StateRepaired : Notice;
 

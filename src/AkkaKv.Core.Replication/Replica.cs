@@ -30,6 +30,7 @@ internal sealed class Replica : IReplicaView
     private readonly MemoryGuard _memory;
     private readonly ClientService _clients;
     private readonly DivergenceMonitor _divergence;
+    private readonly ValueRepair _values;
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
     private readonly ElectionContacts _election;
@@ -82,6 +83,7 @@ internal sealed class Replica : IReplicaView
         _forwarder = new RequestForwarder(settings, rules, nonce, tracer);
         _memory = new MemoryGuard(settings, clock.Now);
         _divergence = new DivergenceMonitor(settings, Ready);
+        _values = new ValueRepair(settings, Ready, nonce);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
         _election = new ElectionContacts(settings, clock);
@@ -177,6 +179,9 @@ internal sealed class Replica : IReplicaView
 
     /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
     public bool WantsCheckpoint => _applier.WantsCheckpoint;
+
+    /// <inheritdoc cref="ValueRepair.Count"/>
+    public int DamagedValues => _values.Count;
 
     /// <summary>The last entry that all members have, as far as the leader has reported; zero if it has not.</summary>
     public LogIndex SlowestMember => _leader.SlowestMatch;
@@ -287,6 +292,7 @@ internal sealed class Replica : IReplicaView
             case Message.ReadIndexed indexed: OnReadIndexed(indexed); break;
             case Message.SendSnapshot send: _snapshots.OnSendSnapshot(send); break;
             case Message.RequestSnapshot request: _snapshots.OnRequestSnapshot(from, request); break;
+            case Message.RequestValue or Message.ValueFound: _values.OnMessage(from, message); break;
             case Message.SnapshotChunk chunk: OnSnapshotChunk(from, chunk); break;
             case Message.SnapshotAcknowledged acknowledged: _snapshots.Sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
             case Message.Inspect inspect: OnInspect(from, inspect); break;
@@ -358,8 +364,7 @@ internal sealed class Replica : IReplicaView
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var hasSteps = !IsExecutingLargeWork && (_applier.StepResidency() | State.Compact() | StepDerivedState());
-        var compactsAt = hasSteps ? now + CompactionPause : Instant.Never;
+        var compactsAt = StepBetweenEntries(now) ? now + CompactionPause : Instant.Never;
         _applier.OnFlushed();
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
@@ -494,6 +499,7 @@ internal sealed class Replica : IReplicaView
         var before = Applied;
         if (_applier.IsBusyForLong) _watch.OnLargeWorkEnded();
         _applier.CompleteLarge();
+        if (_applier.Failure is not null) StopServingIfDiverged();
         if (Applied == before) return;
         OnEntryApplied();
         _clients.Reads.OnApplied(State);
@@ -672,7 +678,10 @@ internal sealed class Replica : IReplicaView
         StopServingIfDiverged();
         if (!IsDiverged) return;
         if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) _status.Publish(now);
-        if (_divergence.Repair.Advance(round, _leader.Peers, _log.BacklogBytes(Applied), now) is not { } source) return;
+
+        // A state that has been given up cannot work off its backlog.
+        var backlogBytes = _applier.Failure is null ? _log.BacklogBytes(Applied) : 0;
+        if (_divergence.Repair.Advance(round, _leader.Peers, backlogBytes, now) is not { } source) return;
         Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, Applied.Next));
         if (_log.Last.Index == Applied) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
     }
@@ -820,7 +829,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>R25: stops serving if the state has just been found to differ from the majority's. The log and the vote are kept.</summary>
     private void StopServingIfDiverged()
     {
-        if (!_divergence.TryRaiseAlarm()) return;
+        if (!_divergence.TryRaiseAlarm(_applier.Failure)) return;
         State.Feed = null;
         StopServing(ReplyStatus.Diverged);
     }
@@ -840,6 +849,14 @@ internal sealed class Replica : IReplicaView
         var hasMore = _applier.StepDerivedState();
         if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
         return hasMore;
+    }
+
+    /// <summary>Does a little of the work that no entry causes. Returns true if there is more.</summary>
+    private bool StepBetweenEntries(Instant now)
+    {
+        if (IsExecutingLargeWork || State.IsMetadataOnly) return false;
+        var repairs = !IsDiverged && _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
+        return repairs | _applier.StepResidency() | State.Compact() | StepDerivedState();
     }
 
     private Instant Wake(Instant now)

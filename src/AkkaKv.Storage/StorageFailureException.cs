@@ -8,6 +8,7 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal sealed class StorageFailureException : Exception
 {
+    private const int NoSuchFile = 2;
     private const int IoErrorNumber = 5;
     internal const int NoSpace = 28;
     private const int QuotaExceeded = 122;
@@ -52,6 +53,8 @@ internal sealed class StorageFailureException : Exception
 
     /// <summary>True if the device is full or the quota is exceeded. This is recoverable while a new file is being written.</summary>
     public bool IsDiskFull => ErrorNumber is NoSpace or QuotaExceeded;
+
+    internal bool IsMissing => ErrorNumber == NoSuchFile;
 
     /// <summary>True if a read failed with an I/O error.</summary>
     internal bool IsUnreadable => ErrorNumber == IoErrorNumber && Operation == "pread";

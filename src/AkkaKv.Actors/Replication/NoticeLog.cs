@@ -85,6 +85,19 @@ internal static class NoticeLog
                     + "settings on all servers",
                     roster.IdOf(n.Other));
                 break;
+            case Notice.ValuesDamaged damaged:
+                log.Error(
+                    "{0} values are damaged on disk, such as that of the key '{1}'. Reads of them fail until another server has sent them, "
+                    + "or they are set or deleted. Check the disk", damaged.Count, damaged.Key);
+                break;
+            case Notice.ValuesRepaired:
+                log.Info("No damaged value is left");
+                break;
+            case Notice.StateUnreadable unreadable:
+                log.Error(
+                    "A write cannot be applied, because {0}. This server serves no clients until it has the data from another server",
+                    unreadable.Reason);
+                break;
             case Notice.StateDiverged { Mismatch: var mismatch }:
                 log.Error(
                     "This server's data has diverged: its checksum at entry {0} is {1}, the majority's is {2}. It serves no clients "

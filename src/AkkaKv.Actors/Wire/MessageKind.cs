@@ -46,4 +46,6 @@ internal enum MessageKind : byte
     AnnounceRoster = 48,
     ClaimMember = 49,
     KeysRead = 50,
+    RequestValue = 51,
+    ValueFound = 52,
 }

@@ -29,7 +29,7 @@ internal sealed class PeerMessage(ReplicaId from, Part sender, Message message)
     /// retransmitted. Forwarded requests need no order, so short ones may overtake a large value.
     /// </summary>
     internal bool IsBulk => Message is Message.Replicate or Message.Fetched or Message.SnapshotChunk or Message.KeysRead
-        or Message.Forward { Requests.Length: > ShortBytesMax };
+        or Message.RequestValue or Message.ValueFound or Message.Forward { Requests.Length: > ShortBytesMax };
 
     /// <inheritdoc/>
     public override string ToString() => $"{From} {Sender}: {Message}";

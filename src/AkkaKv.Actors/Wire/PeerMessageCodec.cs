@@ -71,6 +71,8 @@ internal static class PeerMessageCodec
         Message.AnnounceRoster => MessageKind.AnnounceRoster,
         Message.ClaimMember => MessageKind.ClaimMember,
         Message.KeysRead => MessageKind.KeysRead,
+        Message.RequestValue => MessageKind.RequestValue,
+        Message.ValueFound => MessageKind.ValueFound,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -86,7 +88,8 @@ internal static class PeerMessageCodec
                 or Message.Misconfigured or Message.Replaced or Message.PromiseDelayed or Message.RequestHandOver or Message.HandOver:
                 WriteTakeover(writer, message);
                 break;
-            case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot:
+            case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot
+                or Message.RequestValue or Message.ValueFound:
                 WriteSnapshot(writer, message);
                 break;
             case Message.ChangeRoster or Message.AnnounceRoster or Message.ClaimMember:
@@ -130,6 +133,8 @@ internal static class PeerMessageCodec
         Message.Forward forward => LengthOf(forward.Requests),
         Message.KeysRead read => LengthOf(read.Hints),
         Message.SnapshotChunk chunk => chunk.Bytes.Length,
+        Message.RequestValue request => request.Key.Length,
+        Message.ValueFound found => found.Value.Length,
         Message.Heartbeat heartbeat => heartbeat.Peers.Length * HeartbeatCodec.PeerBytes,
         Message.Promised => 128,
         _ => 0,
@@ -266,6 +271,8 @@ internal static class PeerMessageCodec
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),
         Message.RequestSnapshot m => writer.Index(m.AtLeast),
+        Message.RequestValue m => writer.Int64(m.Id).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
+        Message.ValueFound m => writer.Int64(m.Id).Block(m.Value),
         _ => throw new UnreachableException(),
     };
 
@@ -277,6 +284,11 @@ internal static class PeerMessageCodec
                 return new Message.SendSnapshot(epoch, reader.Replica(), reader.Int64(), new StoreId(reader.Guid()));
             case MessageKind.RequestSnapshot:
                 return new Message.RequestSnapshot(epoch, reader.Index());
+            case MessageKind.RequestValue:
+                return new Message.RequestValue(
+                    epoch, reader.Int64(), reader.Index(), reader.Byte(), reader.Block().ToArray(), reader.Index());
+            case MessageKind.ValueFound:
+                return new Message.ValueFound(epoch, reader.Int64(), reader.Block().ToArray());
             case MessageKind.SnapshotAcknowledged:
                 return new Message.SnapshotAcknowledged(epoch, reader.Int64(), reader.Int64(), reader.Bool());
             case MessageKind.SnapshotChunk:

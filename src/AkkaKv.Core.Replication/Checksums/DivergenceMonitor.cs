@@ -51,10 +51,11 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     }
 
     /// <summary>Returns true, once for each wrong state, when the replica must stop serving.</summary>
-    public bool TryRaiseAlarm()
+    /// <param name="failure">See <see cref="LogApplier.Failure"/>.</param>
+    public bool TryRaiseAlarm(ColdValueException? failure)
     {
-        if (_detector.Mismatch is not { } mismatch || !Repair.OnMismatch()) return false;
-        ready.Notices.Add(new Notice.StateDiverged(mismatch));
+        if ((_detector.Mismatch is null && failure is null) || !Repair.OnMismatch()) return false;
+        ready.Notices.Add(_detector.Mismatch is { } found ? new Notice.StateDiverged(found) : new Notice.StateUnreadable(failure!.Message));
         return true;
     }
 

@@ -28,14 +28,15 @@ internal sealed class EntryLoader(ReplicationSettings settings, Ready ready)
     public bool IsLoading { get; set; }
 
     /// <summary>Called before each attempt to apply an entry. Unless that must wait, <see cref="EndEntry"/> follows.</summary>
-    /// <exception cref="ColdValueException">The entry needs a value that cannot be read.</exception>
     public EntryValues Prepare(Entry entry, KeyValueState state)
     {
         if (!state.HasColdValues) return EntryValues.Resident;
         var store = state.Residency!.Values;
         var bytesMax = Math.Min(BytesMax, settings.Heap.Limit.CommandBytes / 2);
         var isComplete = _named.Collect(entry, state, _values ??= new LoadedValues(store), bytesMax);
-        if (_values.Failure is { } failure) throw failure;
+
+        // The entry may not need an unreadable value after all, or another attempt may succeed.
+        if (_values.Failure is not null) return EntryValues.Unknown;
         if (_values.IsIncomplete)
         {
             IsLoading = true;

@@ -15,6 +15,7 @@ internal sealed class LogApplier(
     private readonly EntryLoader _loader = new(settings, ready);
     private readonly ResidencyGuard _residency = new(settings);
     private ILargeWork? _large;
+    private ColdWork? _cold;
     private bool _isBrief;
     private bool _hasDerived;
     private Instant? _waitsForValuesUntil;
@@ -41,6 +42,9 @@ internal sealed class LogApplier(
 
     /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
     public bool WantsCheckpoint => _residency.WantsCheckpoint;
+
+    /// <summary>Why the state has been given up, and must be replaced by another server's; otherwise null.</summary>
+    public ColdValueException? Failure { get; private set; }
 
     public ServiceClock ServiceClock { get; } = new();
 
@@ -69,6 +73,7 @@ internal sealed class LogApplier(
         _views.Collect(State);
         _loader.EndEntry(State);
         State.Residency?.Dispose();
+        Failure = null;
         State = Configure(next, settings, values);
     }
 
@@ -139,10 +144,11 @@ internal sealed class LogApplier(
     {
         var (now, work) = (clock.Now, _large!);
         var took = _isBrief ? default : ServiceClock.Resume(now);
-        work.Complete(forwarder);
+        (_cold ?? work).Complete(forwarder);
+        if (_cold?.Failure is { } failure) GiveUp(failure);
         if (work is LargeDerivationStep step) _hasDerived = step.HasWorked;
         else _loader.EndEntry(State);
-        (_large, _isResting) = (null, true);
+        (_large, _cold, _isResting) = (null, null, true);
         if (_isBrief) return;
         BusyUntil = now;
         forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, work is LargeEntry { IsUpload: true });
@@ -172,11 +178,17 @@ internal sealed class LogApplier(
         return true;
     }
 
+    private void GiveUp(ColdValueException failure)
+    {
+        if (State.Stores.Roster?.Members.Length == 1) throw failure;
+        (Failure, State.IsMetadataOnly) = (failure, true);
+    }
+
     private void BeginLarge(ILargeWork work, bool isBrief)
     {
-        (_large, _isBrief) = (work, isBrief);
+        (_large, _cold, _isBrief) = (work, State.HasColdValues ? new ColdWork(work) : null, isBrief);
         if (!isBrief) ServiceClock.Pause(clock.Now);
-        ready.Effects.Add(new Effect.ExecuteLargeWork(_large, isBrief));
+        ready.Effects.Add(new Effect.ExecuteLargeWork(_cold ?? work, isBrief));
     }
 
     private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings, ValueStore? values)

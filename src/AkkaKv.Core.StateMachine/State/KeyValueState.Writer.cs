@@ -87,6 +87,9 @@ public sealed partial class KeyValueState
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
+    /// <summary>An entry after which no database has been flushed, swapped or restored.</summary>
+    internal LogIndex TablesSince { get; private set; }
+
     /// <summary>The storage id of each replica, and the roster.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
@@ -224,6 +227,7 @@ public sealed partial class KeyValueState
     internal void Publish(Entry entry)
     {
         Applied = entry.Position;
+        if (Observers.HasReplaced) (TablesSince, Observers.HasReplaced) = (entry.Index, false);
         _appliedBytes += entry.Payload.Length;
         Volatile.Write(ref _timestamp, entry.Timestamp);
         Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Timestamp);
@@ -421,7 +425,7 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(_applied == 0 && _lastLog == 0);
         Applied = position;
-        RestoredIndex = position.Index;
+        RestoredIndex = TablesSince = position.Index;
         _timestamp = _lastLogTimestamp = timestamp;
         _expiryTime = _databases.IsExpiryHeld ? 0 : timestamp;
         Stores = registry;

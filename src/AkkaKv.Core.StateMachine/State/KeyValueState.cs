@@ -97,9 +97,9 @@ public sealed partial class KeyValueState : IWholeState
 
     /// <summary>
     /// True if the state has everything from a snapshot except the items. It is a placeholder until they are loaded, used when memory does
-    /// not allow two full states. It must not serve reads.
+    /// not allow two full states. A state to which an entry could not be applied (rule R38) is one too. It must not serve reads.
     /// </summary>
-    public bool IsMetadataOnly { get; internal init; }
+    public bool IsMetadataOnly { get; internal set; }
 
     [Obsolete("Use IsMetadataOnly.")]
     public bool IsHollow => IsMetadataOnly;

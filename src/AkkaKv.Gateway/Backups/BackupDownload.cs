@@ -125,6 +125,10 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
 
             _unsent = _chunk.WrittenMemory;
         }
+        catch (ColdValueException failure)
+        {
+            End(failure.Error);
+        }
         catch (InsufficientMemoryException failure)
         {
             End($"OOM the backup was cancelled: {failure.Message}. Take it over a faster connection, when less is written, or add memory");

@@ -115,7 +115,9 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         }
         catch (StorageFailureException failure)
         {
-            throw new SnapshotDamagedException(offset, failure.Message);
+            throw failure.IsUnreadable || failure.IsMissing
+                ? new SnapshotDamagedException(offset, failure.Message)
+                : new IOException(failure.Message, failure);
         }
     }
 

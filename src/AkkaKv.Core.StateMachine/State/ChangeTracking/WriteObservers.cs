@@ -24,6 +24,9 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
     /// <summary>Grows with every write of a key, but not by the same amount on all replicas.</summary>
     public long Writes { get; private set; }
 
+    /// <summary>Set when all keys of a database are replaced. The owner resets it.</summary>
+    public bool HasReplaced { get; set; }
+
     public void Add(IWriteObserver observer) => _observers = [.. _observers, observer];
 
     public void Remove(IWriteObserver observer) => _observers = Array.FindAll(_observers, other => other != observer);
@@ -41,6 +44,7 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
     /// <inheritdoc cref="IWriteObserver.OnReplace"/>
     public void OnReplace(int database)
     {
+        HasReplaced = true;
         foreach (var observer in _observers) observer.OnReplace(database);
     }
 }

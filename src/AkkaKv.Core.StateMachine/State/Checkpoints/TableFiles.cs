@@ -101,14 +101,8 @@ internal sealed class TableFiles
         lock (Gate)
         {
             if (GroupAt(address) is not FileGroup { IsDurable: true, Values: { } file } group) return null;
-            return group.ValueOffsets[Places[address].Entry] is > 0 and var offset ? new ValueAddress(file, offset) : null;
+            return group.ValueOffsets[Places[address].Entry] is not 0 and var offset ? new ValueAddress(file, offset) : null;
         }
-    }
-
-    /// <summary>Returns true if a capture has yet to take a block.</summary>
-    public bool IsCaptured(BlockAddress address)
-    {
-        lock (Gate) return _capture?.Contains(address) == true;
     }
 
     /// <inheritdoc cref="PlaceMap.Trim"/>

@@ -15,6 +15,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     private readonly SnapshotItemReader _items;
     private readonly LiveItemLoader? _loader;
     private readonly SnapshotItemVerifier? _verifier;
+    private readonly ItemHashSink? _onVerified;
     private long _blockBytes;
     private int _separateCount;
 
@@ -32,7 +33,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     public DataFileDecoder(DataFile file, ItemHashSink? onItem = null)
     {
         (_file, _blocks) = (file, new SnapshotBlockReader(this));
-        _verifier = new SnapshotItemVerifier((database, key, hash) =>
+        _verifier = new SnapshotItemVerifier(_onVerified = (database, key, hash) =>
         {
             Digest = StateDigest.Append(Digest, hash);
             onItem?.Invoke(database, key, hash);
@@ -89,13 +90,23 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         if (gap > 0) ReadBlocks(values, gap);
         _separateCount++;
         var end = values.Offset + length;
-        if ((_verifier ?? _loader!.BeginSeparate(outline, key, (int)values.Offset)) is { } target)
+        if (length == 0)
+            AddLost(outline, key, values);
+        else if ((_verifier ?? _loader!.BeginSeparate(outline, key, (int)values.Offset)) is { } target)
             new ValueDecoder(values, _file.Database, target, keepsBytes: _loader is not null).Read(outline, key);
         else if (SkipsValues)
             values.Skip(length);
         else
             while (values.Offset < end) values.TakeChunk(end - values.Offset);
         return values.Offset == end;
+    }
+
+    private void AddLost(in ItemOutline outline, ReadOnlySpan<byte> key, FileCursor values)
+    {
+        var header = outline.Header;
+        _onVerified?.Invoke(_file.Database, key, StateDigest.HashOf(header.Type, key, header.Version, header.ExpireAt));
+        if (_loader?.BeginSeparate(outline, key, start: null) is not null)
+            throw values.Damaged(ItemValidator.Describe(_file.Database, key, "has lost its value, and only loads with tiering"));
     }
 
     private void ReadBlocks(FileCursor values, long length)

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
@@ -12,17 +10,16 @@ internal sealed class DataFileEncoder
     private readonly IBufferWriter<byte> _output;
     private readonly ArrayBufferWriter<byte> _keys = new();
     private readonly List<byte[]> _keyLists = [];
-    private readonly ValueStore? _values;
+    private readonly ValueEncoder _values;
+    private readonly ValueStore? _store;
     private readonly bool _separatesValues;
-    private long _bytesOutsideBlocks;
     private long _endOfLastValue;
-    private uint _checksum;
 
     /// <param name="database">The number of the items' database in a snapshot.</param>
-    /// <param name="values">Null unless values may be cold.</param>
-    public DataFileEncoder(int database, IBufferWriter<byte> output, ValueStore? values = null)
+    /// <param name="store">Null unless values may be cold.</param>
+    public DataFileEncoder(int database, IBufferWriter<byte> output, ValueStore? store = null)
     {
-        (_items, _output, _values) = (new SnapshotItemWriter(_block), output, values);
+        (_items, _values, _output, _store) = (new SnapshotItemWriter(_block), new ValueEncoder(output), output, store);
         _separatesValues = database % Databases.FirstStaged != Databases.SystemDatabase;
         _block.WritePreamble(output);
     }
@@ -33,15 +30,14 @@ internal sealed class DataFileEncoder
     /// <inheritdoc cref="FileGroup.ValueOffsets"/>
     public List<int> ValueOffsets { get; } = [];
 
-    private long Offset => _block.Length + _bytesOutsideBlocks;
+    private long Offset => _block.Length + _values.Length;
 
     public void Add(Item item)
     {
-        if (item is ColdItem cold) item = cold.Read(ItemAccess.View);
-        Digest = StateDigest.Append(Digest, StateDigest.HashOf(item));
-        var isSeparate = _separatesValues && DataFileFormat.IsSeparate(item, _values?.SeparatesShortValues == true);
-        if (isSeparate) EndBlock();
-        if (_values is not null) ValueOffsets.Add(isSeparate ? checked((int)Offset) : 0);
+        if (item is ColdItem cold) item = ReadUnlessDamaged(cold);
+        var hash = item is ColdItem ? StateDigest.HashOf(item.Type, item.Key, item.Version, item.ExpireAt) : StateDigest.HashOf(item);
+        Digest = StateDigest.Append(Digest, hash);
+        var isSeparate = item is ColdItem || (_separatesValues && DataFileFormat.IsSeparate(item, _store?.SeparatesShortValues == true));
         if (isSeparate) AddSeparately(item);
         else AddToBlocks(item);
     }
@@ -52,19 +48,26 @@ internal sealed class DataFileEncoder
         EndBlock();
         EndKeyList();
         var keysOffset = Offset;
-        foreach (var list in _keyLists)
-        {
-            _checksum = DataFileFormat.SeedAt(Offset);
-            PutUInt32((uint)list.Length);
-            Put(list);
-            PutUInt32(_checksum);
-        }
-
+        foreach (var list in _keyLists) _values.WriteKeyList(list, Offset);
         return keysOffset;
+    }
+
+    /// <summary>One damaged value must not stop all checkpoints, so its key is written without it.</summary>
+    private static Item ReadUnlessDamaged(ColdItem item)
+    {
+        try
+        {
+            return item.Read(ItemAccess.View);
+        }
+        catch (ColdValueException failure) when (failure.IsDamage)
+        {
+            return item;
+        }
     }
 
     private void AddToBlocks(Item item)
     {
+        if (_store is not null) ValueOffsets.Add(0);
         _items.Begin(item);
         while (_block.IsFull || _items.HasElements)
         {
@@ -73,56 +76,19 @@ internal sealed class DataFileEncoder
         }
     }
 
+    /// <param name="item">A stub if its value is lost.</param>
     private void AddSeparately(Item item)
     {
+        EndBlock();
         var start = Offset;
-        _checksum = DataFileFormat.SeedAt(start);
-        PutValue(item);
-        PutUInt32(_checksum);
-
+        if (_store is not null) ValueOffsets.Add(item is ColdItem ? ValueAddress.OffsetOfLost(ValueOffsets.Count) : checked((int)start));
+        if (item is not ColdItem) _values.WriteValue(item, start);
         _keys.WriteVarint(start - _endOfLastValue);
         _keys.WriteVarint(Offset - start);
         ItemOutline.Of(item).WriteTo(_keys);
         _keys.Write(item.Key);
         _endOfLastValue = Offset;
         if (_keys.WrittenCount >= DataFileFormat.KeyListBytesTarget) EndKeyList();
-    }
-
-    private void PutValue(Item item)
-    {
-        if (item.Type == ItemType.String)
-        {
-            Put(item.Value);
-            return;
-        }
-
-        var auxiliary = (item as CollectionItem)?.Index?.AuxiliaryElements ?? default;
-        Span<byte> counts = stackalloc byte[2 * Varint.BytesMax];
-        var length = Varint.Write(counts, (ulong)item.ElementCount);
-        Put(counts[..(length + Varint.Write(counts[length..], (ulong)auxiliary.Count))]);
-        if (item is RecordItem record) Put(record.Record.Value);
-        else Put(((CollectionItem)item).Elements);
-        if (!auxiliary.IsEmpty) Put(auxiliary);
-    }
-
-    private void Put(Tree elements)
-    {
-        var page = elements.First;
-        for (var isFound = page.IsFound; isFound; isFound = page.MoveToNextPage()) Put(page.CurrentPage.AsSpan(page.Start));
-    }
-
-    private void PutUInt32(uint number)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes, number);
-        Put(bytes);
-    }
-
-    private void Put(ReadOnlySpan<byte> bytes)
-    {
-        _checksum = Crc32C.Append(_checksum, bytes);
-        _bytesOutsideBlocks += bytes.Length;
-        _output.Write(bytes);
     }
 
     private void EndBlock()

@@ -14,7 +14,8 @@ namespace AkkaKv.Core.State;
 /// </code>
 /// The preamble and the blocks are those of <see cref="SnapshotFormat"/>, and their checksums use the offsets that they would have without
 /// the values. The other checksums are CRC-32C of the offset in the file and of the bytes. The manifest has the offset of the first key
-/// list. Items are numbered in the order of their blocks and values.
+/// list. Items are numbered in the order of their blocks and values. A value of 0 bytes is <b>lost</b>: it was cold, and its earlier
+/// file was damaged.
 /// </summary>
 internal static class DataFileFormat
 {

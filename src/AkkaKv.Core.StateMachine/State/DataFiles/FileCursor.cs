@@ -66,7 +66,7 @@ internal sealed class FileCursor(FileBytes read, long start, long end, int readA
         var bytes = TakeUnchecked(count + DataFileFormat.ChecksumBytes);
         return Crc32C.Append(_checksum, bytes[..count]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes[count..])
             ? bytes[..count]
-            : throw Damaged("a value or a list of keys does not match its checksum");
+            : throw Damaged("the bytes do not match their checksum");
     }
 
     public SnapshotDamagedException Damaged(string reason) => new(Offset, reason);

@@ -11,6 +11,7 @@ internal interface IDataFiles
     bool IsDamaged(DataFileId id);
 
     /// <summary>Fills a span from a retained file.</summary>
-    /// <exception cref="SnapshotDamagedException">The bytes cannot be read.</exception>
+    /// <exception cref="SnapshotDamagedException">The file is missing, truncated or unreadable there.</exception>
+    /// <exception cref="IOException">The read has failed for another reason.</exception>
     void Read(DataFileId id, long offset, Span<byte> destination);
 }

@@ -25,6 +25,7 @@ internal readonly record struct ItemOutline(RecordHeader Header, TreeSize? Tree 
 
     public static ItemOutline Of(Item item)
     {
+        if (item is ColdItem cold) return cold.Outline;
         if (item.Header is { } header) return new ItemOutline(header);
         var (elements, index) = (((CollectionItem)item).Elements, ((CollectionItem)item).Index);
         return new ItemOutline(

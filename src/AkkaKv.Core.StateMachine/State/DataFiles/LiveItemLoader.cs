@@ -22,11 +22,12 @@ internal sealed class LiveItemLoader : ISnapshotItems
     }
 
     /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
-    public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int offset)
+    /// <param name="start">The offset of the value; null if it is lost.</param>
+    public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int? start)
     {
         if (!MoveNext()) return null;
         if (_group.Values is not { } values) return _loader;
-        _group.ValueOffsets[_loader.Place.Entry] = offset;
+        var offset = _group.ValueOffsets[_loader.Place.Entry] = start ?? ValueAddress.OffsetOfLost(_loader.Place.Entry);
         _loader.AddCold(_file.Database, outline, key, new ValueAddress(values, offset));
         return null;
     }

@@ -102,6 +102,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         if (_hasDuplicate) return;
         keyspace.Put(null, item);
         keyspace.Table.Files.Move(item.Location.Address, item, Place);
+        if (address.IsLost) address.File.Store.Damage.Add(item);
     }
 
     public string? Complete()

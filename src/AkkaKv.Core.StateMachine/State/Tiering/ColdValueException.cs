@@ -1,14 +1,14 @@
+using AkkaKv.Core.Operations;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>The value of a <see cref="ColdItem"/> cannot be read. Its key must not be taken for absent.</summary>
-/// <param name="damage">What is wrong with the file; null if it has been deleted, because the item is no longer in the state.</param>
-internal sealed class ColdValueException(ColdItem item, SnapshotDamagedException? damage)
-    : Exception($"a value cannot be read from its data file: {damage?.Reason ?? "the data has been replaced"}", damage)
+/// <param name="isDamage">False if another attempt may succeed.</param>
+internal sealed class ColdValueException(ColdItem item, string reason, bool isDamage)
+    : Exception($"the value of the key '{Errors.Quote(item.Key)}' cannot be read from this server's disk: {reason}")
 {
-    public ColdItem Item => item;
-
-    public bool IsDamage => InnerException is not null;
+    public bool IsDamage => isDamage;
 
     /// <summary>The reply to a read.</summary>
-    public string Error => IsDamage ? $"ERR {Message}" : $"TRYAGAIN {Message}";
+    public string Error => isDamage ? $"ERR {Message}. Unless another server repairs it, set or delete the key" : $"TRYAGAIN {Message}";
 }

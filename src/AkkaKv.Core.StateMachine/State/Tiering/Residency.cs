@@ -69,6 +69,21 @@ internal sealed class Residency : IDisposable
         return _copied is not null || (excess > 0 && _fruitless is not null);
     }
 
+    /// <summary>Returns the current stub for an earlier one, unless its key has been written, removed or promoted since.</summary>
+    public (int Database, KeyTable Table, ColdItem Stub)? Find(ColdItem item)
+    {
+        var (database, table) = _state.Tables.FirstOrDefault(found => found.Table.Heap.IsHomeOf(item));
+        var stub = table?.FindStored(item.Key, table.Hash(item.Key)) as ColdItem;
+        return stub?.Version == item.Version ? (database, table!, stub) : null;
+    }
+
+    /// <summary>Gives a damaged stub its value, which the next checkpoint writes again.</summary>
+    public void Repair(KeyTable table, ColdItem stub, Item value)
+    {
+        table.Files.OnChanging(stub, stub);
+        _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
+    }
+
     public void Dispose() => _files?.Dispose();
 
     /// <summary>Drops the least recently used values of one sample, and returns the freed bytes.</summary>
@@ -90,7 +105,7 @@ internal sealed class Residency : IDisposable
             if (freed >= excess) break;
             var item = table.Heap.Read(address, hash: 0)!;
             (freed, _droppedAfter) = (freed + StubTable.SavedBy(item), idle);
-            MakeStub(table, item, ItemOutline.Of(item));
+            MakeStub(table, item);
         }
 
         return freed;
@@ -99,9 +114,8 @@ internal sealed class Residency : IDisposable
     /// <summary>Makes a loaded value resident if its key has not changed since, and returns the added bytes.</summary>
     private long Promote(ColdItem loaded, Item value)
     {
-        var table = _state.Tables.FirstOrDefault(found => found.Table.Heap.IsHomeOf(loaded)).Table;
-        if (table?.FindStored(loaded.Key, table.Hash(loaded.Key)) is not ColdItem stub || stub.Address != loaded.Address) return 0;
-        if (table.Files.IsCaptured(stub.Location.Address)) return 0;
+        // A value that a checkpoint is moving stays cold, because the new file may have only its key.
+        if (Find(loaded) is not var (_, table, stub) || table.Files.FindValue(stub.Location.Address) != loaded.Address) return 0;
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
         _fruitless = 0;
         return StubTable.SavedBy(stub);
@@ -120,14 +134,15 @@ internal sealed class Residency : IDisposable
             }
 
             var (table, address) = _copied.Current;
-            if (_state.Contains(table) && table.Heap.Read(address, hash: 0) is ColdItem stub) MakeStub(table, stub, stub.Outline);
+            if (_state.Contains(table) && table.Heap.Read(address, hash: 0) is ColdItem stub) MakeStub(table, stub);
         }
     }
 
-    private void MakeStub(KeyTable table, Item item, in ItemOutline outline)
+    private void MakeStub(KeyTable table, Item item)
     {
         if (FindUsableValue(table, item.Location.Address) is not { } address || address == (item as ColdItem)?.Address) return;
-        _state.Exchange(table, item, new ColdItem(item.KeyArray ?? item.Key.ToArray(), table.Hash(item.Key), outline, address));
+        var key = item.KeyArray ?? item.Key.ToArray();
+        _state.Exchange(table, item, new ColdItem(key, table.Hash(key), ItemOutline.Of(item), address));
     }
 
     /// <summary>Returns where a key's value is in an intact file, and holds that file; null if it is in none.</summary>

@@ -3,9 +3,21 @@ namespace AkkaKv.Core.State;
 /// <summary>Builds the value of one <see cref="ColdItem"/> in the form that a heap would store: as a record if it fits.</summary>
 internal sealed class ValueBuilder(ColdItem cold) : ISnapshotItems
 {
+    private const int ReadAheadBytes = 512 * 1024;
+
     private readonly CollectionBuilder _collection = new();
 
-    public Item? Result { get; private set; }
+    private Item? Result { get; set; }
+
+    /// <summary>Decodes the value at the start of a range.</summary>
+    /// <exception cref="SnapshotDamagedException">The bytes are not the item's value.</exception>
+    public static Item Build(ColdItem item, FileBytes bytes, long start, long end)
+    {
+        var builder = new ValueBuilder(item);
+        using var cursor = new FileCursor(bytes, start, Math.Min(end, start + ValueDecoder.BytesMaxOf(item.Outline)), ReadAheadBytes);
+        new ValueDecoder(cursor, database: 0, builder, keepsBytes: true).Read(item.Outline, item.Key);
+        return builder.Result!;
+    }
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {

@@ -4,8 +4,6 @@ namespace AkkaKv.Core.State;
 /// <param name="cacheBytesMax">The memory of the kept values. The last one is kept in any case.</param>
 internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long cacheBytesMax)
 {
-    private const int ReadAheadBytes = 512 * 1024;
-
     /// <summary>The most accesses that wait for <see cref="TryTakeAccessed"/>. Further ones promote nothing.</summary>
     private const int AccessesMax = 4096;
 
@@ -27,6 +25,8 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     public IDataFiles Files => files;
 
     public IValueReaders Readers => readers;
+
+    public DamagedValues Damage { get; } = new();
 
     /// <summary>True to let values of any length become cold, although short ones save no memory. Only tests set it.</summary>
     public bool SeparatesShortValues { get; init; }
@@ -117,18 +117,21 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     public Item Read(ColdItem item)
     {
         var (file, start) = item.Address;
-        if (!files.TryRetain(file.Id)) throw new ColdValueException(item, damage: null);
+        if (!files.TryRetain(file.Id)) throw new ColdValueException(item, "the data has been replaced", isDamage: false);
         try
         {
+            if (item.Address.IsLost) throw new SnapshotDamagedException(0, "its file was damaged");
             Interlocked.Increment(ref _reads);
-            var (builder, end) = (new ValueBuilder(item), Math.Min(file.End, start + ValueDecoder.BytesMaxOf(item.Outline)));
-            using var cursor = new FileCursor((offset, bytes) => files.Read(file.Id, offset, bytes), start, end, ReadAheadBytes);
-            new ValueDecoder(cursor, database: 0, builder, keepsBytes: true).Read(item.Outline, item.Key);
-            return builder.Result!;
+            return ValueBuilder.Build(item, (offset, bytes) => files.Read(file.Id, offset, bytes), start, file.End);
         }
         catch (SnapshotDamagedException damage)
         {
-            throw new ColdValueException(item, damage);
+            Damage.Add(item);
+            throw new ColdValueException(item, damage.Reason, isDamage: true);
+        }
+        catch (IOException failure)
+        {
+            throw new ColdValueException(item, failure.Message, isDamage: false);
         }
         finally
         {
