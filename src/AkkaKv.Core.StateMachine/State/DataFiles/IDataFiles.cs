@@ -10,6 +10,9 @@ internal interface IDataFiles
 
     bool IsDamaged(DataFileId id);
 
+    /// <summary>Has the next checkpoint replace a file.</summary>
+    void MarkDamaged(DataFileId id);
+
     /// <summary>Fills a span from a retained file.</summary>
     /// <exception cref="SnapshotDamagedException">The file is missing, truncated or unreadable there.</exception>
     /// <exception cref="IOException">The read has failed for another reason.</exception>

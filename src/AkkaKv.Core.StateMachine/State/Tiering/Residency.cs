@@ -77,9 +77,10 @@ internal sealed class Residency : IDisposable
         return stub?.Version == item.Version ? (database, table!, stub) : null;
     }
 
-    /// <summary>Gives a damaged stub its value, which the next checkpoint writes again.</summary>
+    /// <summary>Gives a damaged stub its value, which the next checkpoint writes again with the rest of its file.</summary>
     public void Repair(KeyTable table, ColdItem stub, Item value)
     {
+        if (!stub.Address.IsLost) Values.Files.MarkDamaged(stub.Address.File.Id);
         table.Files.OnChanging(stub, stub);
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
     }

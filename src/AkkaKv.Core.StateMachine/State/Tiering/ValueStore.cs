@@ -20,6 +20,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private long _cacheBytes;
     private long _reads;
     private long _checkpoints;
+    private long _unannouncedLoads;
     private int _prefetches;
 
     public IDataFiles Files => files;
@@ -48,6 +49,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>The number of values that have been read from the disk.</summary>
     public long Reads => Volatile.Read(ref _reads);
 
+    /// <summary>The number of lookups that may have waited for the disk, because their value was not loaded in advance.</summary>
+    public long UnannouncedLoads => Volatile.Read(ref _unannouncedLoads);
+
     public long CacheBytes => Volatile.Read(ref _cacheBytes);
 
     /// <summary>The number of calls of <see cref="OnCheckpointWritten"/>.</summary>
@@ -63,6 +67,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     public Item Load(ColdItem item)
     {
         if (ForEntry?.ValueAt(item.Address) is { } value) return value;
+        Interlocked.Increment(ref _unannouncedLoads);
         var load = Share(item);
         load.Run();
         OnAccessed(item);

@@ -1,0 +1,95 @@
+using System.Text;
+
+namespace AkkaKv.Server.Tests.Processes;
+
+/// <summary>Runs real servers with more data than memory, and damages their cold values (rule R38).</summary>
+public sealed class TieringTests : ProcessTestBase
+{
+    private const int Keys = 2_000;
+    private const string Settings = "tiering = on, max-memory = 2MiB";
+
+    [Fact]
+    public async Task Data_beyond_memory_survives_a_lost_leader_and_damaged_values()
+    {
+        var cluster = NewCluster(3, Settings);
+        await cluster.StartAllAsync();
+        var lost = await cluster.LeaderAsync();
+        var (damaged, other) = (cluster.Others(lost).First(), cluster.Others(lost).Last());
+        await FillAsync(damaged);
+
+        lost.Kill();
+        Directory.Delete(lost.DataDirectory, recursive: true);
+        lost.Start();
+        await cluster.WaitUntilReadyAsync();
+        AssertValues(lost, firstKey: 0);
+
+        await RestartWithDamageAsync(damaged, 0, 1);
+        Assert.Contains("cannot be read", damaged.Ask("GET key0"));
+        await damaged.Process.WaitForOutputAsync("No damaged value is left");
+        await Wait.UntilAsync(() => damaged.Ask("GET key1") == other.Ask("GET key1"));
+        AssertValues(damaged, firstKey: 0);
+
+        // The script has changed another key by the time that it meets the damage.
+        await RestartWithDamageAsync(damaged, 2);
+        using var client = other.Connect();
+        client.Require("EVAL", "redis.call('incr', KEYS[1]) return redis.call('append', KEYS[2], 'x')", "2", "counter", "key2");
+        await damaged.Process.WaitForOutputAsync("A write cannot be applied");
+        await Wait.UntilAsync(() => damaged.Ask("MGET counter key2") == other.Ask("MGET counter key2"));
+        AssertValues(damaged, firstKey: 3);
+    }
+
+    [Fact]
+    public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_when_values_are_lost()
+    {
+        var server = await StartServerAsync($"{Settings}, scrub-interval = 1s");
+        await FillAsync(server);
+
+        var files = await RestartWithDamageAsync(server, 0, 1);
+        await Wait.UntilAsync(() => !files.Exists(File.Exists));
+        await RestartWithDamageAsync(server);
+
+        using var client = server.Connect();
+        Assert.Contains("the key 'key0' cannot be read", client.Do("MGET", "key2", "key0"));
+        Assert.Equal([":2", ":1", "+OK"], client.Ask("EXISTS key0 key1", "DEL key0", $"SET key1 {ValueOf(1)}"));
+        await server.Process.WaitForOutputAsync("No damaged value is left");
+        AssertValues(server, firstKey: 1);
+    }
+
+    private static string ValueOf(int key) => $"<{key}>".PadRight(2_000 + (key * 7 % 4_000), '.');
+
+    private static async Task FillAsync(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        client.RequireAll([.. Enumerable.Range(0, Keys).Select(static key => (string[])["SET", $"key{key}", ValueOf(key)])]);
+        client.Require("BGREWRITEAOF");
+        await server.Process.WaitForOutputAsync("The requested snapshot is written");
+    }
+
+    private static void AssertValues(ServerUnderTest server, int firstKey)
+    {
+        using var client = server.Connect();
+        var keys = Enumerable.Range(firstKey, Keys - firstKey).ToList();
+        var values = client.RequireAll(keys.ConvertAll(static key => (string[])["GET", $"key{key}"]));
+        Assert.Equal(keys.Select(ValueOf), values.Select(static value => value.Text));
+    }
+
+    /// <summary>A start makes all values cold. Returns the damaged files.</summary>
+    private static async Task<List<string>> RestartWithDamageAsync(ServerUnderTest server, params int[] keys)
+    {
+        server.Kill();
+        var damaged = new List<string>();
+        foreach (var path in Directory.GetFiles(server.DataDirectory, "data-*"))
+        {
+            var bytes = await File.ReadAllBytesAsync(path);
+            var offsets = keys.Select(key => bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(ValueOf(key)))).ToList();
+            if (offsets.RemoveAll(static offset => offset < 0) == keys.Length) continue;
+            offsets.ForEach(offset => bytes[offset + 100] ^= 1);
+            await File.WriteAllBytesAsync(path, bytes);
+            damaged.Add(path);
+        }
+
+        server.Start();
+        await server.WaitUntilReadyAsync();
+        return damaged;
+    }
+}
