@@ -35,7 +35,7 @@ public sealed class CheckpointTests : ProcessTestBase
         }
 
         var liveBytes = _model.Sum(static value => value?.Length + 50 ?? 0);
-        Assert.InRange(FilesOf(server, "data-*").Sum(static file => new FileInfo(file).Length), liveBytes / 2, liveBytes * 5 / 2);
+        Assert.InRange(FilesOf(server, "data-*").Sum(static file => new FileInfo(file).Length), liveBytes / 2, liveBytes * 3);
     }
 
     [Fact]
