@@ -8,8 +8,8 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Sizes the <see cref="DiskReserve"/> so that the next snapshot and all later ones fit, and keeps the log out of that space (rule R19).
-/// Callable from any thread.
+/// Keeps the <see cref="DiskReserve"/> at its <see cref="ReserveSize"/>, and tells the log and applying when they would use up the space of
+/// the next snapshot (rule R19). Callable from any thread.
 /// </summary>
 internal sealed class DiskBudget(IFileSystem files, StorageOptions options, SnapshotDirectory snapshots, WriteAheadLog log)
 {
@@ -17,36 +17,26 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     private readonly DiskReserve _reserve = snapshots.Reserve;
     private readonly int _segmentBytes = options.SegmentBytes;
     private (StateSize Size, LogIndex Index) _state;
-    private (long Written, long Bytes, long DirtyOrLargeBytes) _updateDueAt;
-
-    /// <summary>The snapshot at the last update, and the space that it, a running checkpoint and the reserve held together.</summary>
-    private (SnapshotSize Files, long Bytes) _held = (snapshots.Measure(log.Base.Index).Current, 0);
-
-    /// <summary>The free space that counts as part of the reserve.</summary>
-    private long _unallocatedBytes;
-
-    private long _freeBytes = -1;
     private volatile Checkpoint? _lastCheckpoint;
-    private volatile DiskRoom _room = DiskRoom.Enough;
+    private volatile Holding _holding = new(DiskRoom.Enough, snapshots.Measure(log.Base.Index).Current);
     private volatile bool _isSegmentRefused;
-    private volatile bool _awaitsReaders;
 
     /// <summary>The result of the last <see cref="Update"/>.</summary>
-    public DiskRoom Room => _room;
+    public DiskRoom Room => _holding.Room;
 
     public long ReservedBytes => _reserve.Bytes;
 
     /// <summary>The free space beside the reserve at the last <see cref="Update"/>; null if it is unknown.</summary>
-    public long? FreeBytes => Volatile.Read(ref _freeBytes) is >= 0 and var bytes ? bytes : null;
+    public long? FreeBytes => _holding.FreeBytes;
 
-    /// <summary>The number of data files in the current snapshot.</summary>
-    public int DataFiles => snapshots.Measure(log.Base.Index).Current.DataFiles;
+    /// <summary>The size of the current snapshot.</summary>
+    public SnapshotSize Current => snapshots.Measure(log.Base.Index).Current;
 
     /// <summary>True while writes may be waiting for the space that the next snapshot frees.</summary>
     public bool IsSnapshotAwaited => _isSegmentRefused || !HasRoomToApply(State.Size);
 
     /// <summary>True if a replaced snapshot was still being sent at the last <see cref="Update"/>, and kept its space.</summary>
-    public bool AwaitsReaders => _awaitsReaders;
+    public bool AwaitsReaders => _holding.AwaitsReaders;
 
     /// <summary>The last checkpoint that this run has begun.</summary>
     public Checkpoint? LastCheckpoint => _lastCheckpoint;
@@ -72,23 +62,14 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     {
         get
         {
-            lock (_lock)
-            {
-                var (due, size) = (_updateDueAt, _state.Size);
-                return due.Written <= log.Written || due.Bytes <= size.Bytes || due.DirtyOrLargeBytes <= size.DirtyOrLargeBytes
-                    || (Room != DiskRoom.Short && !HasRoomToApply(size));
-            }
+            var (due, size) = (_holding.UpdateDueAt, State.Size);
+            return due.Written <= log.Written || due.Bytes <= size.Bytes || due.DirtyOrLargeBytes <= size.DirtyOrLargeBytes
+                || (Room != DiskRoom.Short && !HasRoomToApply(size));
         }
     }
 
     /// <summary>The reserve is at least as large as this, so spare segments take no extra space.</summary>
-    public long SpareBytesMax => OrdinaryBytesMax(State.Size) + (2L * _segmentBytes);
-
-    /// <summary>
-    /// Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users. Data counts twice,
-    /// because a snapshot is written beside the previous one.
-    /// </summary>
-    private long LateGrowthBytes => Math.Max(_segmentBytes / 2, 2 * options.LateGrowthBytesMin);
+    public long SpareBytesMax => new ReserveSize(options, State.Size, Current).OrdinaryBytes + (2L * _segmentBytes);
 
     private Checkpoint? Running => LastCheckpoint is { Stage: CheckpointStage.Writing or CheckpointStage.Written } found ? found : null;
 
@@ -101,13 +82,13 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>Returns true if the next checkpoint fits into the space that is held, even after another batch of entries.</summary>
     public bool HasRoomToApply(StateSize size)
     {
-        lock (_lock)
-        {
-            // Nothing else is left on a short disk for the keys of a running checkpoint that fails.
-            var retry = Room == DiskRoom.Short && Running is { Stage: CheckpointStage.Writing } running ? running.NewBytes : 0;
-            var afterFailure = retry == 0 ? 0 : _held.Files.Bytes + NextBytesMax(size with { DirtyBytes = size.DirtyBytes + retry });
-            return _held.Files.DataFiles == 0 || Math.Max(PeakBytes(size, _held.Files, Running), afterFailure) <= _held.Bytes;
-        }
+        // Read the checkpoint first: it stops running only after an update has measured its files.
+        var (running, holding) = (Running, _holding);
+        var need = new ReserveSize(options, size, holding.Current) { Running = SizeOf(running) };
+
+        // On a short disk, the reserve cannot grow for the keys of a checkpoint that fails.
+        var mustCoverFailure = holding.Room == DiskRoom.Short && running?.Stage == CheckpointStage.Writing;
+        return need.FitsInto(holding.Bytes) && (!mustCoverFailure || need.AfterFailure().FitsInto(holding.Bytes));
     }
 
     /// <summary>Returns whether the log may create another segment.</summary>
@@ -118,97 +99,75 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         return isAdmitted;
     }
 
-    /// <summary>
-    /// Resizes the reserve for the snapshots and one segment. An extra eighth of the next snapshot is reserved so that a snapshot is
-    /// triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few bytes. Calls must not
-    /// be concurrent.
-    /// </summary>
+    /// <summary>Resizes the reserve for the snapshots, one segment and the headroom. Calls must not be concurrent.</summary>
     /// <param name="cleanedUpTo">The snapshot whose predecessors have just been deleted.</param>
     /// <param name="awaitsReaders">See <see cref="AwaitsReaders"/>.</param>
     public DiskRoom Update(LogIndex cleanedUpTo, bool awaitsReaders)
     {
-        var (written, size) = (log.Written, State.Size);
-        var (next, forSnapshots) = Measure();
-        var forLargeCommand = Math.Min(forSnapshots, DataFiles == 0 ? 0 : NextBytesMax(size) - OrdinaryBytesMax(size));
-        var forCleaning = DataFiles == 0 ? 0 : (size.DirtyBytes - size.DirtyLargeBytes) / 2;
-        var headroom = Math.Max(Math.Max(_segmentBytes / 2, (next - forLargeCommand) / 8), forCleaning);
+        var (written, size, free) = (log.Written, Measure(), files.FindFreeBytes());
+        var available = free + _reserve.Bytes;
 
-        // A snapshot that frees all segments but one does not end a shortage if the next one is about to take that space again.
-        var lacksNext = log.Summary.Segments == 1
+        // The log always gets a second segment, so that space is not held for snapshots.
+        var lacksSecondSegment = log.Summary.Segments == 1
             && !files.List().Any(static name => name is FileNames.NextSegment or FileNames.ReusedSegment);
-        var needed = forSnapshots + ((lacksNext && Room == DiskRoom.Short ? 2L : 1L) * _segmentBytes);
-
-        // The space for a large command is rarely needed, so it stays free while the disk has it twice.
-        var free = files.FindFreeBytes();
-        var unallocated = free >= needed + headroom + forLargeCommand - _reserve.Bytes ? forLargeCommand : 0;
-        var isEnough = _reserve.TryResize(needed + headroom - unallocated);
-        Volatile.Write(ref _unallocatedBytes, isEnough ? unallocated : 0);
-        Volatile.Write(ref _freeBytes, free ?? -1);
+        var owedToLog = lacksSecondSegment ? _segmentBytes : 0;
+        var (room, unallocated) = Allocate(size, available, owedToLog);
 
         // Without the headroom, a shortage must be noticed before the data has grown by LateGrowthBytes. Data counts twice: for the next
         // snapshot and its successor.
-        var step = isEnough ? headroom / 2 : _segmentBytes / 16;
-        lock (_lock) _updateDueAt = (written + step, size.Bytes + (step / 2), size.DirtyOrLargeBytes + step);
-
-        // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.
-        if (Room == DiskRoom.Short) needed += headroom / 2;
-        var room = isEnough ? DiskRoom.Enough : _reserve.TryHold(needed) ? DiskRoom.Low : DiskRoom.Short;
-
-        // Take back what the last snapshot has freed, before another program uses it.
-        var forLog = lacksNext ? _segmentBytes : 0;
-        if (room == DiskRoom.Short) _reserve.HoldUpTo(forSnapshots + forLog);
+        var step = room == DiskRoom.Enough ? size.HeadroomBytes / 2 : _segmentBytes / 16;
         var (current, pending) = snapshots.Measure(cleanedUpTo);
-        lock (_lock) _held = (current, current.Bytes + OwnPartOf(pending) + _reserve.Bytes + _unallocatedBytes - forLog);
-        _awaitsReaders = awaitsReaders;
-        return _room = room;
+        _holding = new Holding(room, current)
+        {
+            Bytes = Math.Min(pending, Running?.NewBytes ?? 0) + _reserve.Bytes + unallocated - owedToLog,
+            UnallocatedBytes = unallocated,
+            FreeBytes = free,
+            AwaitsReaders = awaitsReaders,
+            UpdateDueAt = (written + step, size.State.Bytes + (step / 2), size.State.DirtyOrLargeBytes + step),
+        };
+        return room;
     }
 
-    /// <summary>Adds the framing of the files, which is less than a thousandth.</summary>
-    private static long WithFraming(long bytes) => bytes + (bytes / 1_000);
+    private static (long, long)? SizeOf(Checkpoint? checkpoint) => checkpoint is null ? null : (checkpoint.KeptBytes, checkpoint.NewBytes);
 
-    /// <summary>Returns the most that the next checkpoint writes if one more batch of ordinary entries adds no data.</summary>
-    private long OrdinaryBytesMax(StateSize size) => Math.Min(size.Bytes, size.DirtyOrLargeBytes + options.CheckpointMarginBytes);
+    private (DiskRoom Room, long UnallocatedBytes) Allocate(ReserveSize size, long? availableBytes, long owedToLog)
+    {
+        // Ending a shortage takes extra space: the segment that the log is about to take, and half the headroom. Otherwise it would flap.
+        var wasShort = Room == DiskRoom.Short;
+        var needed = size.SnapshotBytes + _segmentBytes + (wasShort ? owedToLog : 0);
+        var wanted = needed + size.HeadroomBytes;
 
-    /// <summary>The same for any entries. A large command needs memory for each changed record, but none for long strings.</summary>
-    private long NextBytesMax(StateSize size) =>
-        Math.Min(size.Bytes, OrdinaryBytesMax(size) + options.CommandMemoryBytes + size.CleanLongStringBytes);
+        // The space for a large command is rarely needed, so it stays free while the disk has it twice.
+        var forLargeCommand = Math.Min(size.SnapshotBytes, size.LargeCommandBytes);
+        var unallocated = availableBytes >= wanted + forLargeCommand ? forLargeCommand : 0;
+        if (_reserve.TryResize(wanted - unallocated)) return (DiskRoom.Enough, unallocated);
+        if (_reserve.TryHold(needed + (wasShort ? size.HeadroomBytes / 2 : 0))) return (DiskRoom.Low, 0);
 
-    /// <summary>Returns the most that all files take while the next checkpoint is written. A running one is assumed to succeed.</summary>
-    private long PeakBytes(StateSize size, SnapshotSize current, Checkpoint? running) =>
-        (running is not null ? running.KeptBytes + running.NewBytes : current.Bytes) + NextBytesMax(size);
+        // Take back what the last snapshot has freed, before another program uses it.
+        _reserve.HoldUpTo(size.SnapshotBytes + owedToLog);
+        return (DiskRoom.Short, 0);
+    }
 
-    /// <summary>Leaves out a snapshot that is being received, which may never replace anything.</summary>
-    private long OwnPartOf(long pendingBytes) => Math.Min(pendingBytes, Running?.NewBytes ?? 0);
+    private (StateSize Size, LogIndex Applied, Checkpoint? Running) ReadState()
+    {
+        lock (_lock) return (_state.Size, _state.Index, Running);
+    }
 
-    /// <summary>Returns the most that the next snapshot takes, and the space that the log must leave for it and all later ones.</summary>
-    private (long Next, long Needed) Measure()
+    private ReserveSize Measure()
     {
         // Measure the log first, so that a concurrent checkpoint can only enlarge the result.
-        var (running, (size, index)) = (Running, State);
+        var (size, applied, running) = ReadState();
         var logBytes = log.BytesAfter(log.Base.Index);
-        var unapplied = log.BytesAfter(LogIndex.Max(index, log.Base.Index));
+        var unapplied = log.BytesAfter(LogIndex.Max(applied, log.Base.Index));
+        var isCurrent = running is { Stage: CheckpointStage.Written } && running.Position.Index <= log.Base.Index;
         var (current, pending) = snapshots.Measure(log.Base.Index);
-        var expected = WithFraming(size.Bytes);
-        long next, total, least = 0;
-        if (current.DataFiles == 0)
+        return new ReserveSize(options, size, current)
         {
-            // The next snapshot writes everything. The state lacks entries that are not applied yet, and all data while it is loading.
-            total = next = Math.Max(expected, Math.Min(current.Bytes + logBytes, Math.Max(current.Bytes, expected) + unapplied));
-        }
-        else
-        {
-            // The files may come to hold some dead bytes that are not worth cleaning.
-            total = expected + (expected / CleaningPlan.CopiedPerFreedMax) + unapplied;
-            var writing = running?.Position.Index > log.Base.Index ? running.NewBytes : 0;
-            next = current.OwnBytes + WithFraming(Math.Max(writing, NextBytesMax(size) + unapplied));
-            least = PeakBytes(size, current, running) + LateGrowthBytes - current.Bytes - OwnPartOf(pending);
-        }
-
-        // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
-        // entries in the segment in which it ends.
-        var freed = Math.Max(0, logBytes - _segmentBytes);
-        var growth = Math.Max(0, total - current.Bytes - freed);
-        return (next, Math.Max(0, Math.Max(least, next + growth + LateGrowthBytes - pending)));
+            Running = isCurrent ? null : SizeOf(running),
+            PendingBytes = pending,
+            LogBytes = logBytes,
+            UnappliedBytes = unapplied,
+        };
     }
 
     /// <summary>The log leaves the space for snapshots, unless waiting for a snapshot would gain nothing.</summary>
@@ -217,11 +176,27 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         // No snapshot frees the only segment.
         if (log.Summary.Segments == 1) return 0;
 
-        // Data that has outgrown the disk must be deleted first, and that takes log. An older snapshot that is still being sent is about
-        // to free its space. No room is left for late growth then, because no snapshot could hold it.
-        var dirtyBytes = WithFraming(Math.Max(State.Size.DirtyBytes, Running?.NewBytes ?? 0));
-        var isOutgrown = !snapshots.HasObsoleteReaders(log.Base.Index) && Running?.Stage != CheckpointStage.Written
-            && !_reserve.TryHold(dirtyBytes - snapshots.Measure(log.Base.Index).Pending);
-        return isOutgrown ? _segmentBytes / 2 : Measure().Needed - Volatile.Read(ref _unallocatedBytes);
+        // Data that has outgrown the disk must be deleted first, and that takes log. No room is left for late growth then, because no
+        // snapshot could hold it.
+        var size = Measure();
+        var isSpaceAboutToBeFreed = snapshots.HasObsoleteReaders(log.Base.Index) || Running?.Stage == CheckpointStage.Written;
+        var isOutgrown = !isSpaceAboutToBeFreed && !_reserve.TryHold(size.LeastBytes);
+        return isOutgrown ? _segmentBytes / 2 : size.SnapshotBytes - _holding.UnallocatedBytes;
+    }
+
+    /// <summary>What an update has found and reserved.</summary>
+    private sealed record Holding(DiskRoom Room, SnapshotSize Current)
+    {
+        /// <summary>The space for checkpoints beside the current snapshot: the reserve, and what a running one has written.</summary>
+        public long Bytes { get; init; }
+
+        /// <summary>The free space that counts as part of the reserve.</summary>
+        public long UnallocatedBytes { get; init; }
+
+        public long? FreeBytes { get; init; }
+
+        public bool AwaitsReaders { get; init; }
+
+        public (long Written, long Bytes, long DirtyOrLargeBytes) UpdateDueAt { get; init; }
     }
 }

@@ -47,7 +47,7 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
     {
         if (IsBusy || budget.AwaitsReaders || state.Size.DirtyBytes > budget.ReservedBytes) return false;
         var plan = new CleaningPlan(state, LimitsFor(state.Size), static _ => true);
-        return plan.FreedBytes > 0 || plan.FileCount < budget.DataFiles;
+        return plan.FreedBytes > 0 || plan.FileCount < budget.Current.DataFiles;
     }
 
     /// <summary>

@@ -28,6 +28,22 @@ public sealed class SlotMoveTests : IDisposable
     public void Dispose() => _shards.Dispose();
 
     [Fact]
+    public void Disk_reserve_covers_all_keys_of_an_incoming_move_until_it_ends()
+    {
+        Restart(MoveLimits.Default);
+        for (var i = 0; i < 100; i++) _shards[0].Do("SET", $"{{a}}{i}", new string('v', 100));
+        Move();
+
+        _shards.RunUntil(() => _shards.Shard(1).Incoming?.IsSealed == true);
+        var staged = _shards[1].State.Size;
+        _shards.Settle();
+
+        Assert.InRange(staged.LargeBytes, 100 * 100, staged.Bytes);
+        Assert.Equal(staged.Bytes, staged.DirtyOrLargeBytes);
+        Assert.Equal(0, _shards[1].State.Size.LargeBytes);
+    }
+
+    [Fact]
     public void Store_grows_to_three_shards_and_shrinks_to_two_with_all_its_keys()
     {
         Restart(MoveLimits.Default with { Keys = 5_000 });
