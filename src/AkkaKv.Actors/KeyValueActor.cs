@@ -372,6 +372,8 @@ internal sealed class KeyValueActor : ReplicationShell
         replica.OnSnapshotInstalled(effect.Transfer, effect.Position, state);
         if (replica.State == state)
             _schedule.OnInstalled(length, effect.Transfer.Peer);
+        else
+            _snapshots!.Incoming.Add(() => _snapshots.Reject(effect.Position));
     }
 
     /// <summary>Opens the latest snapshot for a transfer. If it is too old, a new one is taken first.</summary>

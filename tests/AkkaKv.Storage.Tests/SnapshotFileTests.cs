@@ -41,6 +41,22 @@ public sealed class SnapshotFileTests
         Assert.Equal(content.AsSpan(length / 2, read).ToArray(), chunk.AsSpan(0, read).ToArray());
     }
 
+    [Theory]
+    [InlineData("received", false)]
+    [InlineData("own received", true)]
+    [InlineData("received own", true)]
+    [InlineData("received received", true)]
+    public void Rejected_snapshot_is_deleted_unless_another_has_its_index(string snapshots, bool stays)
+    {
+        using var storage = Records.Open(_disk);
+        foreach (var kind in snapshots.Split(' ')) storage.WriteSnapshot(Records.At(1, 5), received: kind == "received");
+
+        storage.Snapshots.DropRejected(new LogIndex(5));
+
+        Assert.Equal(stays, storage.Snapshots.Has(new LogIndex(5)));
+        Assert.Equal(stays ? 5 : 0, storage.Snapshots.Newest().Value);
+    }
+
     [Fact]
     public void Log_after_an_open_snapshot_is_retained_when_a_newer_one_exists()
     {

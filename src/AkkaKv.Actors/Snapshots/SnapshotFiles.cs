@@ -108,9 +108,20 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
         _incoming = null;
         using (file)
             file.Complete();
-        using var reader = storage.Snapshots.Open(position);
-        return (reader.ReadState(includeItems: false, cancellation: closing), file.Length);
+        try
+        {
+            using var reader = storage.Snapshots.Open(position);
+            return (reader.ReadState(includeItems: false, cancellation: closing), file.Length);
+        }
+        catch (Exception failure) when (failure is SnapshotDamagedException or DamagedDataException)
+        {
+            Reject(position);
+            throw;
+        }
     }
+
+    /// <summary>Deletes the snapshot that <see cref="Install"/> has just completed, because the replica does not use it.</summary>
+    public void Reject(LogPosition position) => storage.Snapshots.DropRejected(position.Index);
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
     public KeyValueState Load(LogPosition position)

@@ -11,10 +11,15 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotDirectory
 {
+    private const string ReceivedSuffix = ".received";
+
     private readonly IFileSystem _files;
 
     /// <summary>Keeps each file together with its entry in <see cref="_complete"/>. Unlike the other lock, it is held during I/O.</summary>
     private readonly Lock _namesLock = new();
+
+    /// <summary>The data files of manifests that a namesake has replaced, but not durably yet. Uses the lock above.</summary>
+    private readonly List<DataFileHold> _heldUntilSync = [];
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, SnapshotFileWriter?> _temporaries = [];
@@ -44,7 +49,7 @@ internal sealed class SnapshotDirectory
 
     /// <summary>Starts a snapshot that is received from another replica. It may be written concurrently with a local snapshot.</summary>
     public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position, CancellationToken cancellation = default) =>
-        Start(cluster, position, ".received", new IoThrottle(pause: null), cancellation);
+        Start(cluster, position, ReceivedSuffix, new IoThrottle(pause: null), cancellation);
 
     /// <summary>Opens a complete snapshot for loading or transfer.</summary>
     /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
@@ -135,6 +140,12 @@ internal sealed class SnapshotDirectory
     /// <summary>Deletes all snapshots before <paramref name="index"/>. Open readers are not affected.</summary>
     internal void DropBefore(LogIndex index) => Drop(found => found < index.Value);
 
+    /// <summary>Deletes a received snapshot that is not installed. It stays if it has replaced a namesake, which may be in use.</summary>
+    internal void DropRejected(LogIndex index) => Drop(found =>
+    {
+        lock (_lock) return found == index.Value && _complete.GetValueOrDefault(found) is { IsFreshImport: true };
+    });
+
     /// <summary>Deletes all snapshots except the current one. Called at startup, when any newer file was never made current.</summary>
     internal void DropAllExcept(LogIndex index)
     {
@@ -142,7 +153,7 @@ internal sealed class SnapshotDirectory
         if (index != LogIndex.Zero)
         {
             using var reader = Open(index);
-            Register(index, reader.Length, reader.DataFiles, writtenBytes: 0);
+            Register(index, reader.Length, reader.DataFiles, writtenBytes: 0, isFreshImport: false);
         }
 
         Drop(found => found != index.Value);
@@ -159,20 +170,30 @@ internal sealed class SnapshotDirectory
             files = reader.DataFiles;
         }
 
-        // A file that replaces the current one's name is current at once, so all earlier names must be durable before.
-        if (Has(writer.Position.Index)) _files.SyncDirectory();
+        var (index, isReceived) = (writer.Position.Index, writer.TemporaryName.Contains(ReceivedSuffix, StringComparison.Ordinal));
         lock (_namesLock)
         {
-            Reserve.RunWithReserve(() => _files.Rename(writer.TemporaryName, FileNames.Snapshot(writer.Position.Index.Value)));
-            var hold = Hold(files.Select(static file => file.Id)); // If the sync fails, either manifest may be the durable one.
-            _files.SyncDirectory();
+            // A file that replaces the current one's name is current at once, so all earlier names must be durable before.
+            var hasNamesake = Has(index);
+            if (hasNamesake) SyncNames();
+            Reserve.RunWithReserve(() => _files.Rename(writer.TemporaryName, FileNames.Snapshot(index.Value)));
             lock (_lock)
             {
                 _temporaries.Remove(writer.TemporaryName);
-                Register(writer.Position.Index, writer.Length, files, writer.DiskBytes);
+                Register(index, writer.Length, files, writer.DiskBytes, isFreshImport: isReceived && !hasNamesake);
             }
 
-            hold.Dispose();
+            try
+            {
+                SyncNames();
+            }
+            catch (StorageFailureException failure) when (failure.IsDiskFull && !hasNamesake)
+            {
+                // No log record will refer to this file, so its deletion need not be durable.
+                _files.Delete(FileNames.Snapshot(index.Value));
+                Unregister(found => found == index.Value);
+                throw;
+            }
         }
     }
 
@@ -208,15 +229,31 @@ internal sealed class SnapshotDirectory
         return hold;
     }
 
-    private void Register(LogIndex index, long length, IReadOnlyList<DataFile> files, long writtenBytes)
+    private void Register(LogIndex index, long length, IReadOnlyList<DataFile> files, long writtenBytes, bool isFreshImport)
     {
         var size = new SnapshotSize(length, files.Count, files.Sum(static file => file.Length), writtenBytes);
-        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id)));
+        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id))) { IsFreshImport = isFreshImport };
         lock (_lock)
         {
-            _complete.GetValueOrDefault(index.Value)?.Files.Dispose();
+            if (_complete.TryGetValue(index.Value, out var replaced)) _heldUntilSync.Add(replaced.Files);
             _complete[index.Value] = stored;
         }
+    }
+
+    private void Unregister(Predicate<long> isDeleted)
+    {
+        lock (_lock)
+        {
+            foreach (var (index, stored) in _complete)
+                if (isDeleted(index) && _complete.Remove(index)) stored.Files.Dispose();
+        }
+    }
+
+    private void SyncNames()
+    {
+        _files.SyncDirectory();
+        foreach (var hold in _heldUntilSync) hold.Dispose();
+        _heldUntilSync.Clear();
     }
 
     private void Close(Stored stored, DataFileHold hold)
@@ -231,12 +268,8 @@ internal sealed class SnapshotDirectory
         {
             var names = _files.List().Where(name => FileNames.IsSnapshot(name, out var index) && isObsolete(index)).ToList();
             foreach (var name in names) _files.Delete(name);
-            if (names.Count > 0) _files.SyncDirectory();
-            lock (_lock)
-            {
-                foreach (var (index, stored) in _complete)
-                    if (isObsolete(index) && _complete.Remove(index)) stored.Files.Dispose();
-            }
+            if (names.Count > 0) SyncNames();
+            Unregister(isObsolete);
         }
 
         DataFiles.DeleteUnused();
@@ -250,6 +283,9 @@ internal sealed class SnapshotDirectory
         public SnapshotSize Size => size;
 
         public DataFileHold Files => files;
+
+        /// <summary>True if it was received, and no other snapshot had its index.</summary>
+        public bool IsFreshImport { get; init; }
 
         public bool IsDamaged { get; set; }
     }

@@ -222,6 +222,33 @@ public sealed class CheckpointSpaceTests
         Assert.Equal(DiskRoom.Enough, _store.Storage.Budget.Room);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_manifest_whose_name_cannot_be_synced_neither_loses_nor_leaks_files(bool hasNamesake, bool losesPower)
+    {
+        Fill(100);
+        var (before, isRenamed) = (_store.DataFiles, false);
+        if (hasNamesake) _store.Storage.Snapshots.DataFiles.MarkDamaged(_store.State.TableOf(0)!.Files.ListFiles()[0].Id);
+        else _store.Do("SET", "key0", "new");
+        _store.Disk.Inject = operation =>
+        {
+            isRenamed |= operation.Call == FileCall.Rename && !operation.Name.Contains("-part-");
+            return isRenamed && operation.Call == FileCall.SyncDirectory ? new(FaultKind.Error, SimulatedFileSystem.NoSpace) : default;
+        };
+
+        Assert.Throws<StorageFailureException>(() => _store.Checkpoint());
+
+        _store.Disk.Inject = null;
+        Assert.Equal(before, hasNamesake ? _store.DataFiles.Intersect(before) : _store.DataFiles);
+        if (losesPower) _store.Restart();
+        _store.Do("FLUSHALL");
+        _store.Checkpoint();
+        Assert.Empty(_store.DataFiles);
+    }
+
     private void Fill(int keys = Keys)
     {
         for (var i = 0; i < keys; i++) _store.Do("SET", $"key{i}", Value);
