@@ -29,6 +29,9 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>The free space beside the reserve at the last <see cref="Update"/>; null if it is unknown.</summary>
     public long? FreeBytes => _holding.FreeBytes;
 
+    /// <summary>The reserve and the free space together at the last <see cref="Update"/>; null if that is unknown.</summary>
+    public long? AvailableBytes => _holding.AvailableBytes;
+
     /// <summary>The size of the current snapshot.</summary>
     public SnapshotSize Current => snapshots.Measure(log.Base.Index).Current;
 
@@ -122,6 +125,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
             Bytes = Math.Min(pending, Running?.NewBytes ?? 0) + _reserve.Bytes + unallocated - owedToLog,
             UnallocatedBytes = unallocated,
             FreeBytes = free,
+            AvailableBytes = available,
             AwaitsReaders = awaitsReaders,
             UpdateDueAt = (written + step, size.State.Bytes + (step / 2), size.State.DirtyOrLargeBytes + step),
         };
@@ -194,6 +198,8 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         public long UnallocatedBytes { get; init; }
 
         public long? FreeBytes { get; init; }
+
+        public long? AvailableBytes { get; init; }
 
         public bool AwaitsReaders { get; init; }
 

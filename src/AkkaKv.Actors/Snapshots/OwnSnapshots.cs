@@ -20,6 +20,9 @@ internal sealed class OwnSnapshots(
     /// <summary>An incomplete scrub is repeated after the interval divided by this number.</summary>
     private const int RetryDivisor = 24;
 
+    /// <summary>The time between two warnings that a snapshot does not fit.</summary>
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
     /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
     private readonly HashSet<string> _damaged = [];
 
@@ -28,6 +31,8 @@ internal sealed class OwnSnapshots(
 
     /// <summary>A start verifies all files, so the first scrub waits for a whole interval.</summary>
     private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
+
+    private Instant _mayWarnAt = options.Clock.Now;
 
     /// <summary>Called between entries, while the state has its items.</summary>
     public void Consider(Replica replica)
@@ -51,7 +56,11 @@ internal sealed class OwnSnapshots(
         if (freesSpace || storage.IsSnapshotDamaged)
             schedule.OnRequested();
         schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
-        if (schedule.IsDue)
+        if (!schedule.IsDue)
+            return;
+        if (storage.Checkpoints.MissingBytes(size) is > 0 and var missing)
+            WarnOfMissingSpace(missing);
+        else
             Take(replica);
     }
 
@@ -79,6 +88,16 @@ internal sealed class OwnSnapshots(
     {
         storage.Snapshots.MarkDamaged(damage);
         Report(damage);
+    }
+
+    private void WarnOfMissingSpace(long bytes)
+    {
+        if (options.Clock.Now < _mayWarnAt)
+            return;
+        _mayWarnAt = options.Clock.Now + WarningInterval;
+        log.Warning(
+            "The next snapshot waits for at least {0} MiB more disk space. Delete recently changed keys, or enlarge the disk",
+            (bytes >> 20) + 1);
     }
 
     private void Take(Replica replica)

@@ -42,6 +42,13 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         return checkpoint;
     }
 
+    /// <summary>
+    /// Returns the least space that is missing to repeat a failed checkpoint, or 0 if an attempt may succeed. The first attempt is always
+    /// made, because a file system that compresses needs less than the estimate.
+    /// </summary>
+    public long MissingBytes(StateSize size) =>
+        Failures == 0 ? 0 : Math.Max(0, size.DirtyBytes - Math.Max(budget.ReservedBytes, budget.AvailableBytes ?? long.MaxValue));
+
     /// <summary>Returns true if a checkpoint would fit now, and would free the space of dead items.</summary>
     public bool CanFreeSpace(KeyValueState state)
     {

@@ -36,11 +36,15 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
     public ImmutableArray<Server> All { get; }
 
-    public static async Task<InProcessCluster> StartedAsync(int count)
+    public static async Task<InProcessCluster> StartedAsync(int count, Action<Server>? configure = null)
     {
         var servers = new InProcessCluster(count);
         foreach (var server in servers.All)
+        {
+            configure?.Invoke(server);
             server.Start();
+        }
+
         await Wait.UntilAsync(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
         await Wait.UntilAsync(
             () => servers.All.All(server => Akka.Cluster.Cluster.Get(server.System).SelfMember.Status == Akka.Cluster.MemberStatus.Up),
@@ -83,6 +87,9 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
         /// <summary>The fatal error that stopped this server, if any.</summary>
         public Exception? Fatal { get; private set; }
+
+        /// <summary>Replaces the real directory from the next start.</summary>
+        public SimulatedFileSystem? Disk { get; set; }
 
         public ReplicaId Id => id;
 
@@ -165,7 +172,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         }
 
         /// <summary>Returns options with newly opened storage, for use by one replica.</summary>
-        public ReplicaOptions Options() => Options(id, files => files);
+        public ReplicaOptions Options() => Options(id, files => Disk ?? files);
 
         public ReplicaOptions Options(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap) => new()
         {

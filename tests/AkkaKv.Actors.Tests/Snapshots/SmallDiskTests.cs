@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using Akka.Actor.Dsl;
+using Akka.Event;
+using AkkaKv.Actors.Tests.Clustering;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Actors.Tests.Snapshots;
+
+/// <summary>Rule R19 with real actors, on disks that a snapshot does not fit.</summary>
+public sealed class SmallDiskTests
+{
+    private const int Keys = 60;
+
+    private readonly ConcurrentQueue<string> _warnings = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_snapshot_that_cannot_fit_waits_for_space_or_deletions(bool deletes)
+    {
+        var disk = new SimulatedFileSystem
+        {
+            Inject = static operation => operation.Call == FileCall.Write && operation.Name.Contains("snapshot-", StringComparison.Ordinal)
+                ? new(FaultKind.Error, SimulatedFileSystem.NoSpace)
+                : default,
+        };
+        await using var servers = await InProcessCluster.StartedAsync(1, server => server.Disk = disk);
+        var server = await servers.LeaderAsync();
+        await server.PutAsync("first", "value");
+        for (var i = 0; i < Keys; i++) await server.SubmitAsync(writer => writer.Add("SETRANGE", $"key{i}", "500000", "x"));
+        var grownAt = server.View.State.AppliedIndex;
+        await server.LeaveAsync();
+
+        // All keys are dirty, and another program takes most of the reserve.
+        DiskReserve.TryDelete(disk);
+        (disk.Inject, disk.CapacityBytes) = (null, disk.UsedBytes + 10_000_000);
+        server.Start();
+        RecordWarnings(server);
+        await Wait.UntilAsync(() => Count("MiB more disk space") > 0, "the missing space is logged");
+        await Task.Delay(TimeSpan.FromSeconds(3));
+
+        Assert.Equal((1, 1), (Count("Could not write a snapshot"), Count("MiB more disk space")));
+        if (deletes) await server.SubmitAsync(writer => writer.Add("FLUSHALL"));
+        else disk.CapacityBytes = long.MaxValue;
+        await Wait.UntilAsync(() => server.View.Status.Snapshot >= grownAt, "a snapshot is written");
+    }
+
+    private int Count(string text) => _warnings.Count(line => line.Contains(text, StringComparison.Ordinal));
+
+    private void RecordWarnings(InProcessCluster.Server server) => server.System.EventStream.Subscribe<Warning>(
+        server.System.ActorOf(actor => actor.Receive<Warning>((warning, _) => _warnings.Enqueue($"{warning.Message}"))));
+}
