@@ -326,6 +326,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 Run(() => LogRead.From(storage, e), read => read);
                 break;
             case Effect.OpenSnapshot e:
+                _own!.OnSending(e.Transfer);
                 OpenSnapshot(e);
                 break;
             case Effect.ReadSnapshot e:

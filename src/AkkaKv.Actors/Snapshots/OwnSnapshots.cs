@@ -26,6 +26,9 @@ internal sealed class OwnSnapshots(
     /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
     private readonly HashSet<string> _damaged = [];
 
+    /// <summary>The last transfer to each server.</summary>
+    private readonly Dictionary<ReplicaId, SnapshotTransfer> _lastTransfers = [];
+
     /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
     private LogIndex? _compactAt;
 
@@ -33,6 +36,7 @@ internal sealed class OwnSnapshots(
     private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
 
     private Instant _mayWarnAt = options.Clock.Now;
+    private Instant _mayShrinkAt = options.Clock.Now;
 
     /// <summary>Called between entries, while the state has its items.</summary>
     public void Consider(Replica replica)
@@ -53,7 +57,7 @@ internal sealed class OwnSnapshots(
         // On a short disk, any change makes a snapshot due anyway.
         var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
         var freesSpace = replica.DiskRoom <= DiskRoom.Short && isStill && storage.Checkpoints.CanFreeSpace(state);
-        if (freesSpace || storage.IsSnapshotDamaged)
+        if (storage.Checkpoints.ContinueShrinking(size) || freesSpace || storage.IsSnapshotDamaged)
             schedule.OnRequested();
         schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
         if (!schedule.IsDue)
@@ -81,6 +85,21 @@ internal sealed class OwnSnapshots(
             return;
         _compactAt = null;
         log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
+    }
+
+    /// <summary>Called when a transfer begins. If it is a repetition, the receiver may lack space, so the snapshot is shrunk.</summary>
+    public void OnSending(SnapshotTransfer transfer)
+    {
+        // The leader repeats an order under its number, but each request of a diverged server gets a new negative one.
+        var isRepeated = _lastTransfers.TryGetValue(transfer.Peer, out var last)
+            && (last == transfer || (last.Number < 0 && transfer.Number < 0));
+        _lastTransfers[transfer.Peer] = transfer;
+
+        // Each new snapshot restarts a failing transfer, so without a pause the two would keep causing each other.
+        if (!isRepeated || options.Clock.Now < _mayShrinkAt)
+            return;
+        _mayShrinkAt = options.Clock.Now + options.Replication.TransferTimeout;
+        storage.Checkpoints.StartShrinking();
     }
 
     /// <summary>Has a file replaced that a transfer could not read.</summary>

@@ -122,7 +122,10 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
     {
         // The receiver reads a complete file back before it confirms the installation.
         var installation = outgoing.Acknowledged == outgoing.Length ? ReplicationSettings.SlowestTransfer(outgoing.Length) : TimeSpan.Zero;
-        outgoing.StallsAt = now + settings.TransferTimeout + installation;
+
+        // Repeated bytes are no progress, or a receiver that refuses each attempt would be sent the same snapshot for ever.
+        if (outgoing.Acknowledged > outgoing.Furthest)
+            (outgoing.Furthest, outgoing.StallsAt) = (outgoing.Acknowledged, now + settings.TransferTimeout + installation);
         outgoing.RetryAt = now + settings.RetryInterval;
         ReadChunks(outgoing);
     }
@@ -170,6 +173,9 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
         public long Length { get; set; }
 
         public long Acknowledged { get; set; }
+
+        /// <summary>The highest offset that any attempt has reached; -1 until the snapshot is open.</summary>
+        public long Furthest { get; set; } = -1;
 
         /// <summary>The offset that the receiver reported last.</summary>
         public long Reported { get; set; }

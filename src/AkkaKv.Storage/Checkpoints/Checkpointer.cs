@@ -18,6 +18,9 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
 
     private int _earlierFailures;
 
+    /// <summary>Shrinking continues while the snapshot is smaller than this, so each checkpoint must gain space; 0 otherwise.</summary>
+    private long _shrinksBelowBytes;
+
     /// <summary>True from the beginning of a checkpoint until it has failed, or what it replaces has been deleted.</summary>
     public bool IsBusy => budget.LastCheckpoint is { Stage: CheckpointStage.Writing or CheckpointStage.Written };
 
@@ -39,7 +42,24 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         var limits = _earlierFailures == 0 ? LimitsFor(state.Size) : LimitsFor(state.Size) with { CopiedBytesMax = 0 };
         var checkpoint = new Checkpoint(state, snapshots, limits);
         budget.OnBegun(checkpoint, state.Size);
+        if (_shrinksBelowBytes > 0) _shrinksBelowBytes = budget.Current.Bytes;
         return checkpoint;
+    }
+
+    /// <summary>Has checkpoints clean as if space were low, until the snapshot is hardly larger than the data.</summary>
+    public void StartShrinking() => _shrinksBelowBytes = long.MaxValue;
+
+    /// <summary>Called between checkpoints. Ends shrinking if it gains nothing more, and returns true if it needs one now.</summary>
+    public bool ContinueShrinking(StateSize size)
+    {
+        if (_shrinksBelowBytes == 0) return false;
+
+        // The goal allows for the dead items that are not worth cleaning, and for the state beside the keys.
+        var (bytes, goal) = (budget.Current.Bytes, size.Bytes + (size.Bytes / 8) + (options.SegmentBytes / 16));
+        if (bytes <= goal || bytes >= _shrinksBelowBytes) _shrinksBelowBytes = 0;
+
+        // A transfer keeps the cleaned files on disk, so further copies could cause a shortage here.
+        return _shrinksBelowBytes > 0 && !(budget.AwaitsReaders && IsSpaceLow(size));
     }
 
     /// <summary>
@@ -72,9 +92,10 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         var spare = budget.ReservedBytes - size.DirtyBytes;
         var affordable = Math.Max(spare / 2, spare - options.CheckpointMarginBytes);
         var copiedBytesMax = Math.Min((2L * options.DataFileBytes) + (size.Bytes / CopiedDivisor), affordable);
-
-        // Dead items give way before they cause a shortage, which would refuse writes.
-        var isSpaceLow = budget.Room != DiskRoom.Enough || budget.FreeBytes < 3 * (size.DirtyBytes + options.CheckpointMarginBytes);
-        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, isSpaceLow);
+        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, IsSpaceLow(size) || _shrinksBelowBytes > 0);
     }
+
+    /// <summary>Dead items give way before they cause a shortage, which would refuse writes.</summary>
+    private bool IsSpaceLow(StateSize size) =>
+        budget.Room != DiskRoom.Enough || budget.FreeBytes < 3 * (size.DirtyBytes + options.CheckpointMarginBytes);
 }

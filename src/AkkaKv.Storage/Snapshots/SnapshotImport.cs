@@ -50,7 +50,8 @@ internal sealed class SnapshotImport(
         var beyondReserve = ((bytes - snapshots.Reserve.Bytes) >> 20) + 1;
         throw new StorageFailureException(
             "posix_fallocate", snapshots.DataFiles.Files.Root, StorageFailureException.NoSpace,
-            $"the snapshot needs {beyondReserve} MiB of free space. Enlarge the disk, or start this server with an empty data directory");
+            $"the snapshot needs {beyondReserve} MiB of free space. "
+            + "Delete keys, enlarge the disk, or start this server with an empty data directory");
     }
 
     private int AppendToFile(ReadOnlySpan<byte> bytes)

@@ -91,6 +91,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
         /// <summary>Replaces the real directory from the next start.</summary>
         public SimulatedFileSystem? Disk { get; set; }
 
+        public TimeSpan TransferTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
         public ReplicaId Id => id;
 
         public bool IsRunning => _system is { WhenTerminated.IsCompleted: false };
@@ -184,6 +186,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 // Long enough to survive the pauses of a loaded machine.
                 Lease = TimeSpan.FromSeconds(1),
                 RequestTimeout = TimeSpan.FromSeconds(30),
+                TransferTimeout = TransferTimeout,
             },
             Peers = LoopbackPeers.Of(
                 servers._addresses.Length, ordinal => servers._addresses[ordinal].Port!.Value, ordinal => servers._streams[ordinal].Port),

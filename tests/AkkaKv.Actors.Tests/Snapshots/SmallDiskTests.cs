@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Event;
 using AkkaKv.Actors.Tests.Clustering;
+using AkkaKv.Core;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Snapshots;
@@ -43,6 +45,28 @@ public sealed class SmallDiskTests
         if (deletes) await server.SubmitAsync(writer => writer.Add("FLUSHALL"));
         else disk.CapacityBytes = long.MaxValue;
         await Wait.UntilAsync(() => server.View.Status.Snapshot >= grownAt, "a snapshot is written");
+    }
+
+    [Fact]
+    public async Task A_server_without_room_for_a_snapshot_returns_after_keys_are_deleted()
+    {
+        await using var servers = await InProcessCluster.StartedAsync(3, static server => server.TransferTimeout = TimeSpan.FromSeconds(2));
+        var leader = await servers.LeaderAsync();
+        var small = servers.All.Last(server => server != leader);
+        await small.LeaveAsync();
+        for (var i = 0; i < Keys; i++) await leader.PutAsync($"key{i}", new string('x', 500_000));
+        var filledAt = leader.View.State.AppliedIndex;
+        leader.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
+        await Wait.UntilAsync(() => leader.View.Status.Snapshot >= filledAt, "the snapshot has all keys");
+
+        small.Disk = new SimulatedFileSystem { CapacityBytes = 30_000_000 };
+        small.Start();
+        RecordWarnings(small);
+        await Wait.UntilAsync(() => Count("MiB of free space") > 0, "the snapshot is refused");
+        await leader.SubmitAsync(writer => writer.Add(["DEL", .. Enumerable.Range(2, Keys - 2).Select(static i => $"key{i}")]));
+
+        await Wait.UntilAsync(() => small.View.Status.Ready, "the server is ready");
+        Assert.Equal(500_000, (await small.ReadAsync("key1")).Value?.Length);
     }
 
     private int Count(string text) => _warnings.Count(line => line.Contains(text, StringComparison.Ordinal));

@@ -64,6 +64,22 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_transfer_ends_if_no_attempt_gets_further_than_the_first()
+    {
+        var (sender, end) = (Sending(), _now + _settings.TransferTimeout);
+        while (_now < end)
+        {
+            Assert.DoesNotContain(new Effect.CloseSnapshot(AtSender), _sent.Effects);
+            Acknowledge(sender, 20);
+            Acknowledge(sender, 0);
+            _now += _settings.RetryInterval;
+            sender.Tick(_now, Position.Index, isLogBlocked: false);
+        }
+
+        Assert.Contains(new Effect.CloseSnapshot(AtSender), _sent.Effects);
+    }
+
+    [Fact]
     public void A_transfer_that_is_opened_twice_ends_and_reads_nothing_more()
     {
         var sender = Sending();

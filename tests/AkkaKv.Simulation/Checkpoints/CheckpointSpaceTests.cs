@@ -249,6 +249,27 @@ public sealed class CheckpointSpaceTests
         Assert.Empty(_store.DataFiles);
     }
 
+    [Theory]
+    [InlineData(Keys)]
+    [InlineData(3)]
+    [InlineData(1)]
+    public void Shrinking_ends_with_a_snapshot_that_is_hardly_larger_than_the_data(int deletedStep)
+    {
+        Fill();
+        for (var i = 0; i < Keys; i += deletedStep) _store.Do("DEL", $"key{i}");
+        var (checkpoints, rounds) = (_store.Storage.Checkpoints, 0);
+        Assert.False(checkpoints.ContinueShrinking(_store.State.Size));
+
+        checkpoints.StartShrinking();
+        for (; checkpoints.ContinueShrinking(_store.State.Size); rounds++) _store.Checkpoint();
+
+        Assert.InRange(rounds, 0, deletedStep == Keys ? 0 : 16);
+        Assert.InRange(_store.Storage.SnapshotSize.DataFileBytes, 0, 1.13 * _store.State.Size.Bytes);
+        _store.Do("FLUSHALL");
+        Assert.False(checkpoints.ContinueShrinking(_store.State.Size));
+        _store.Restart();
+    }
+
     private void Fill(int keys = Keys)
     {
         for (var i = 0; i < keys; i++) _store.Do("SET", $"key{i}", Value);
