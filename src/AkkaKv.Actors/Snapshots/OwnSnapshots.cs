@@ -63,7 +63,7 @@ internal sealed class OwnSnapshots(
         if (!schedule.IsDue)
             return;
         if (storage.Checkpoints.MissingBytes(size) is > 0 and var missing)
-            WarnOfMissingSpace(missing);
+            WaitForSpace(missing);
         else
             Take(replica);
     }
@@ -109,8 +109,9 @@ internal sealed class OwnSnapshots(
         Report(damage);
     }
 
-    private void WarnOfMissingSpace(long bytes)
+    private void WaitForSpace(long bytes)
     {
+        schedule.OnRequested(); // The snapshot stays due when the shortage ends.
         if (options.Clock.Now < _mayWarnAt)
             return;
         _mayWarnAt = options.Clock.Now + WarningInterval;

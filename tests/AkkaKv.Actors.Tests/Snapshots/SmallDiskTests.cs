@@ -28,8 +28,7 @@ public sealed class SmallDiskTests
         };
         await using var servers = await InProcessCluster.StartedAsync(1, server => server.Disk = disk);
         var server = await servers.LeaderAsync();
-        await server.PutAsync("first", "value");
-        for (var i = 0; i < Keys; i++) await server.SubmitAsync(writer => writer.Add("SETRANGE", $"key{i}", "500000", "x"));
+        for (var i = 0; i < Keys; i++) await CommitAsync(server, "SETRANGE", $"key{i}", "500000", "x");
         var grownAt = server.View.State.AppliedIndex;
         await server.LeaveAsync();
 
@@ -42,7 +41,7 @@ public sealed class SmallDiskTests
         await Task.Delay(TimeSpan.FromSeconds(3));
 
         Assert.Equal((1, 1), (Count("Could not write a snapshot"), Count("MiB more disk space")));
-        if (deletes) await server.SubmitAsync(writer => writer.Add("FLUSHALL"));
+        if (deletes) await CommitAsync(server, "FLUSHALL");
         else disk.CapacityBytes = long.MaxValue;
         await Wait.UntilAsync(() => server.View.Status.Snapshot >= grownAt, "a snapshot is written");
     }
@@ -56,18 +55,25 @@ public sealed class SmallDiskTests
         await small.LeaveAsync();
         for (var i = 0; i < Keys; i++) await leader.PutAsync($"key{i}", new string('x', 500_000));
         var filledAt = leader.View.State.AppliedIndex;
-        leader.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
-        await Wait.UntilAsync(() => leader.View.Status.Snapshot >= filledAt, "the snapshot has all keys");
+        foreach (var server in servers.All.Remove(small))
+        {
+            await Wait.UntilAsync(() => server.View.State.AppliedIndex >= filledAt, "the server has all keys");
+            server.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
+            await Wait.UntilAsync(() => server.View.Status.Snapshot >= filledAt, "the snapshot has all keys");
+        }
 
         small.Disk = new SimulatedFileSystem { CapacityBytes = 30_000_000 };
         small.Start();
         RecordWarnings(small);
         await Wait.UntilAsync(() => Count("MiB of free space") > 0, "the snapshot is refused");
-        await leader.SubmitAsync(writer => writer.Add(["DEL", .. Enumerable.Range(2, Keys - 2).Select(static i => $"key{i}")]));
+        await CommitAsync(leader, ["DEL", .. Enumerable.Range(2, Keys - 2).Select(static i => $"key{i}")]);
 
         await Wait.UntilAsync(() => small.View.Status.Ready, "the server is ready");
         Assert.Equal(500_000, (await small.ReadAsync("key1")).Value?.Length);
     }
+
+    private static Task CommitAsync(InProcessCluster.Server server, params string[] command) => Wait.UntilAsync(
+        async () => (await server.SubmitAsync(writer => writer.Add(command))).Status == ReplyStatus.Committed, "the command is committed");
 
     private int Count(string text) => _warnings.Count(line => line.Contains(text, StringComparison.Ordinal));
 
