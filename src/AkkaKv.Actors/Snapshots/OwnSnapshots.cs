@@ -20,14 +20,23 @@ internal sealed class OwnSnapshots(
     /// <summary>An incomplete scrub is repeated after the interval divided by this number.</summary>
     private const int RetryDivisor = 24;
 
+    /// <summary>The time between two warnings that a snapshot does not fit.</summary>
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
     /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
     private readonly HashSet<string> _damaged = [];
+
+    /// <summary>The last transfer to each server.</summary>
+    private readonly Dictionary<ReplicaId, SnapshotTransfer> _lastTransfers = [];
 
     /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
     private LogIndex? _compactAt;
 
     /// <summary>A start verifies all files, so the first scrub waits for a whole interval.</summary>
     private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
+
+    private Instant _mayWarnAt = options.Clock.Now;
+    private Instant _mayShrinkAt = options.Clock.Now;
 
     /// <summary>Called between entries, while the state has its items.</summary>
     public void Consider(Replica replica)
@@ -48,10 +57,14 @@ internal sealed class OwnSnapshots(
         // On a short disk, any change makes a snapshot due anyway.
         var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
         var freesSpace = replica.DiskRoom <= DiskRoom.Short && isStill && storage.Checkpoints.CanFreeSpace(state);
-        if (freesSpace || storage.IsSnapshotDamaged || replica.WantsCheckpoint)
+        if (storage.Checkpoints.ContinueShrinking(size) || freesSpace || storage.IsSnapshotDamaged || replica.WantsCheckpoint)
             schedule.OnRequested();
         schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
-        if (schedule.IsDue)
+        if (!schedule.IsDue)
+            return;
+        if (storage.Checkpoints.MissingBytes(size) is > 0 and var missing)
+            WaitForSpace(missing);
+        else
             Take(replica);
     }
 
@@ -74,11 +87,37 @@ internal sealed class OwnSnapshots(
         log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
     }
 
+    /// <summary>Called when a transfer begins. If it is a repetition, the receiver may lack space, so the snapshot is shrunk.</summary>
+    public void OnSending(SnapshotTransfer transfer)
+    {
+        // The leader repeats an order under its number, but each request of a diverged server gets a new negative one.
+        var isRepeated = _lastTransfers.TryGetValue(transfer.Peer, out var last)
+            && (last == transfer || (last.Number < 0 && transfer.Number < 0));
+        _lastTransfers[transfer.Peer] = transfer;
+
+        // Each new snapshot restarts a failing transfer, so without a pause the two would keep causing each other.
+        if (!isRepeated || options.Clock.Now < _mayShrinkAt)
+            return;
+        _mayShrinkAt = options.Clock.Now + options.Replication.TransferTimeout;
+        storage.Checkpoints.StartShrinking();
+    }
+
     /// <summary>Has a file replaced that a transfer could not read.</summary>
     public void OnDamage(DamagedDataException damage)
     {
         storage.Snapshots.MarkDamaged(damage);
         Report(damage);
+    }
+
+    private void WaitForSpace(long bytes)
+    {
+        schedule.OnRequested(); // The snapshot stays due when the shortage ends.
+        if (options.Clock.Now < _mayWarnAt)
+            return;
+        _mayWarnAt = options.Clock.Now + WarningInterval;
+        log.Warning(
+            "The next snapshot waits for at least {0} MiB more disk space. Delete recently changed keys, or enlarge the disk",
+            (bytes >> 20) + 1);
     }
 
     private void Take(Replica replica)
