@@ -54,6 +54,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
     private readonly Action _onEntryApplied;
 
+    /// <summary>The round that has arrived during brief work. Such work may never pause, and must not suspend the comparison.</summary>
+    private ChecksumRound? _postponedRound;
+
     /// <summary>Creates a replica from its recovered storage (rule R11).</summary>
     /// <param name="settings">The replication settings.</param>
     /// <param name="recovered">The recovered state.</param>
@@ -263,7 +266,7 @@ internal sealed class Replica : IReplicaView
         State.Applied.Epoch == _acceptor.Promised && (State.Stores.Roster?.Version ?? 0) == _rosters.Newest.Version && _leader.IsServing;
 
     private Eligibility Eligibility => _shutdown.HasBegun ? Eligibility.Leaving
-        : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Eligibility.Impaired
+        : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly || _applier.AreReadsStalled ? Eligibility.Impaired
         : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.IsBusyForLong ? Eligibility.Healthy
         : Eligibility.Eligible;
 
@@ -500,9 +503,14 @@ internal sealed class Replica : IReplicaView
         if (_applier.IsBusyForLong) _watch.OnLargeWorkEnded();
         _applier.CompleteLarge();
         if (_applier.Failure is not null) StopServingIfDiverged();
-        if (Applied == before) return;
-        OnEntryApplied();
-        _clients.Reads.OnApplied(State);
+        if (Applied != before)
+        {
+            OnEntryApplied();
+            _clients.Reads.OnApplied(State);
+        }
+
+        if (_postponedRound is { } round) CompareChecksums(round, _clock.Now);
+        _postponedRound = null;
     }
 
     // Starting an epoch (R1, R15).
@@ -652,9 +660,11 @@ internal sealed class Replica : IReplicaView
         _clients.OnHeartbeat(heartbeat);
         _leader.OnHeartbeat(heartbeat, now);
         _watch.OnHeartbeat(heartbeat);
+        _postponedRound = IsExecutingLargeWork && !_applier.IsBusyForLong ? heartbeat.Checksums : null;
         if (heartbeat.Checksums is { } round && !IsExecutingLargeWork) CompareChecksums(round, now);
         AdvanceCommit();
-        if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
+        if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled)
+            _leases.Accept(heartbeat.Grant, now);
         var isDiskFull = DiskRoom <= DiskRoom.Short;
         ToLeader(new Message.HeartbeatAcknowledged(
             heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
@@ -846,6 +856,8 @@ internal sealed class Replica : IReplicaView
 
     private bool StepDerivedState()
     {
+        // A snapshot cannot be installed during work on another thread, which each step over cold values is.
+        if (IsReceivingSnapshot && State.HasColdValues) return false;
         var hasMore = _applier.StepDerivedState();
         if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
         return hasMore;

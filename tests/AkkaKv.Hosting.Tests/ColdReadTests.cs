@@ -43,7 +43,15 @@ public sealed class ColdReadTests
         await CompareAsync("EXISTS one long doc:2|TYPE json|TTL set|WATCH one|UNWATCH");
         await CompareAsync($"TOUCH {string.Join(' ', Enumerable.Repeat("one", 99))}");
         Assert.Equal(reads, values.Reads);
-        foreach (var pipeline in Reads) await CompareAsync(pipeline);
+        var waited = new List<string>();
+        foreach (var pipeline in Reads)
+        {
+            await CompareAsync(pipeline);
+            if (values.UnannouncedLoads > unannounced) waited.Add(pipeline);
+            unannounced = values.UnannouncedLoads;
+        }
+
+        Assert.Empty(waited);
         Assert.Equal("one"u8.ToArray(), await cold.Store.GetAsync("link"));
         Assert.Equal(unannounced, values.UnannouncedLoads);
         Assert.InRange(values.Reads - reads, Reads.Length, long.MaxValue);

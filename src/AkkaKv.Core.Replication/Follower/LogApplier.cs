@@ -14,6 +14,7 @@ internal sealed class LogApplier(
     private readonly ClientGuard _clients = new(settings.Heap, clock);
     private readonly EntryLoader _loader = new(settings, ready);
     private readonly ResidencyGuard _residency = new(settings);
+    private readonly StalledReadDetector _stalls = new();
     private ILargeWork? _large;
     private ColdWork? _cold;
     private bool _isBrief;
@@ -45,6 +46,9 @@ internal sealed class LogApplier(
 
     /// <summary>Why the state has been given up, and must be replaced by another server's; otherwise null.</summary>
     public ColdValueException? Failure { get; private set; }
+
+    /// <inheritdoc cref="StalledReadDetector.IsStalled"/>
+    public bool AreReadsStalled => values is not null && _stalls.IsStalled(values.Reads, values.RunningReads, clock.Now);
 
     public ServiceClock ServiceClock { get; } = new();
 

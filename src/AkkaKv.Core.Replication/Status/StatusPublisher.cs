@@ -61,7 +61,8 @@ internal sealed class StatusPublisher(
             Snapshot = snapshots.Latest,
             LeaseValid = leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
-                && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded,
+                && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded
+                && !applier.AreReadsStalled,
             HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
             WaitsForEviction = clients.Admission.WaitsForEviction,
             Divergence = divergence.Repair.Divergence,

@@ -21,6 +21,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private long _reads;
     private long _checkpoints;
     private long _unannouncedLoads;
+    private int _runningReads;
     private int _prefetches;
 
     public IDataFiles Files => files;
@@ -48,6 +49,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
 
     /// <summary>The number of values that have been read from the disk.</summary>
     public long Reads => Volatile.Read(ref _reads);
+
+    /// <summary>The part of <see cref="Reads"/> that has not ended.</summary>
+    public int RunningReads => Volatile.Read(ref _runningReads);
 
     /// <summary>The number of lookups that may have waited for the disk, because their value was not loaded in advance.</summary>
     public long UnannouncedLoads => Volatile.Read(ref _unannouncedLoads);
@@ -123,10 +127,11 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     {
         var (file, start) = item.Address;
         if (!files.TryRetain(file.Id)) throw new ColdValueException(item, "the data has been replaced", isDamage: false);
+        Interlocked.Increment(ref _reads);
+        Interlocked.Increment(ref _runningReads);
         try
         {
             if (item.Address.IsLost) throw new SnapshotDamagedException(0, "its file was damaged");
-            Interlocked.Increment(ref _reads);
             return ValueBuilder.Build(item, (offset, bytes) => files.Read(file.Id, offset, bytes), start, file.End);
         }
         catch (SnapshotDamagedException damage)
@@ -140,6 +145,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
         }
         finally
         {
+            Interlocked.Decrement(ref _runningReads);
             files.Release(file.Id);
         }
     }
