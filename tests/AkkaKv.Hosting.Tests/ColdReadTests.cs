@@ -17,7 +17,7 @@ public sealed class ColdReadTests
     [
         "GET one", "GET long", "BITCOUNT long", "GET list", "GET one|GET two|STRLEN long|LRANGE list 0 -1", "MGET one absent list two long",
         $"MGET {string.Concat(Enumerable.Repeat("one two ", 50))}", "SINTER set other", "ZRANGE sorted 0 -1 WITHSCORES", "HGETALL doc:2",
-        "JSON.GET json", "BF.EXISTS filter a", "DUMP sorted", "MEMORY USAGE doc:2", "SORT_RO list BY weight_*", "XREAD STREAMS stream 0",
+        "JSON.GET json", "BF.EXISTS filter a", "DUMP sorted", "MEMORY USAGE doc:2", "SORT_RO list ALPHA", "XREAD STREAMS stream 0",
         "XREAD BLOCK 1 STREAMS stream $", "XREAD BLOCK 0 STREAMS stream +", "WATCH one|MULTI|GET one|SCARD set|EXEC",
         "MULTI|GET one|CLIENT GETNAME|EXEC", "EVAL_RO \"return redis.call('get', redis.call('get', 'link'))\" 0", "BLPOP one 0",
         "BLMOVE list list LEFT RIGHT 0", "APPEND two 2", "MULTI|INCR one|HSET doc:1 title green|EXEC",
@@ -27,7 +27,7 @@ public sealed class ColdReadTests
     private static readonly string[] Queries =
     [
         "FT.SEARCH index blue", "MULTI|GET one|FT.SEARCH index green|EXEC", "MULTI|DBSIZE|FT.SEARCH index green|EXEC",
-        "EVAL_RO \"return redis.call('ft.search', 'index', 'blue')\" 0",
+        "EVAL_RO \"return redis.call('ft.search', 'index', 'blue')\" 0", "SORT_RO list BY weight_*",
     ];
 
     [Fact]

@@ -80,6 +80,7 @@ internal sealed class ScriptContext
         {
             Reads = outer.Reads,
             Cache = outer.Cache,
+            Values = outer.Values,
         };
         _liveState = read.State;
         _countsAsAccess = read.CountsAsAccess;
