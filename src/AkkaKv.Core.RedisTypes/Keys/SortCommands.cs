@@ -29,6 +29,8 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
 
     internal sealed override bool CountsAsAccess => true;
 
+    internal sealed override bool ReadsUnnamedValues => true;
+
     private protected sealed override string EventName => "sortstore";
 
     private protected sealed override KeyEvents EventKind => KeyEvents.List;

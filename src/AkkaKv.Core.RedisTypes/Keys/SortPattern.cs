@@ -36,7 +36,7 @@ internal static class SortPattern
         ReadOnlySpan<byte> key = [.. pattern[..star], .. element.Span, .. suffix];
         if (field.IsEmpty)
         {
-            if (!inputs.TryFind(ref x, key, out var item) || item?.Type != ItemType.String) return false;
+            if (!inputs.TryFind(ref x, key, out var item, isNamed: false) || item?.Type != ItemType.String) return false;
             value = item.ValueMemory;
             return true;
         }

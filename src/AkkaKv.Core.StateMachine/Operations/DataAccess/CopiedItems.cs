@@ -20,10 +20,13 @@ internal struct CopiedItems
     private long _bytes;
 
     /// <summary>Gets the item of a key, or null. Returns false if the command has been refused, and must return without a reply.</summary>
-    public bool TryFind(ref Execution x, scoped ReadOnlySpan<byte> key, out Item? item)
+    /// <param name="isNamed">False for a key that is no argument, so that the <see cref="LoadBudget"/> has not counted it.</param>
+    public bool TryFind(ref Execution x, scoped ReadOnlySpan<byte> key, out Item? item, bool isNamed = true)
     {
         item = x.Find(key);
-        if (item is not { Header.Fits: true } || (item is RecordItem && x.IsInLog)) return true;
+        if (item is null) return true;
+        var isCopy = item.Header is { Fits: true } && !(item is RecordItem && x.IsInLog);
+        if (!isCopy && (isNamed || !MayBeLoaded(ref x, item))) return true;
 
         // Outside the log, the bytes of a string may change while they are compared, which a sort does not survive.
         item = item.Pin();
@@ -43,7 +46,7 @@ internal struct CopiedItems
     /// <param name="element">Bytes of the item. All calls for one key must pass the same element.</param>
     public bool TryKeepElement(ref Execution x, CollectionItem item, ref ReadOnlyMemory<byte> element)
     {
-        if (item.Header is not { Fits: true }) return true;
+        if (item.Header is not { Fits: true } && !MayBeLoaded(ref x, item)) return true;
         if (_elements?.GetValueOrDefault(item.Location) is { } shared)
         {
             element = shared;
@@ -59,6 +62,9 @@ internal struct CopiedItems
 
     /// <summary>Called when the command no longer keeps any of the copies.</summary>
     public readonly void Release(ref Execution x) => x.Budget.Release(x.Features.EstimatesRecords ? _bytes : 0);
+
+    /// <summary>Each lookup of a cold value may load another copy. It counts on all replicas, whether it is cold or not.</summary>
+    private static bool MayBeLoaded(ref Execution x, Item item) => x.IsInLog && x.Log.Loads.IsLimited && DataFileFormat.IsSeparate(item);
 
     private bool TryCharge(ref Execution x, long bytes)
     {
