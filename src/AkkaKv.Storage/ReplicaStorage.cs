@@ -52,8 +52,7 @@ internal sealed class ReplicaStorage : IDisposable
         try
         {
             var content = recovered.Content;
-            if (preloader?.Take(content.Base) is { } loaded) _state = loaded.State;
-            else if (Snapshots.DataFiles.Values is null) VerifySnapshot(content.Base);
+            _state = preloader?.Take(content.Base)?.State ?? VerifySnapshot(content.Base, load);
             Snapshots.DropAllExcept(content.Base.Index);
             Identity = UpdateIdentity(identity, content);
             Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasNext));
@@ -373,10 +372,14 @@ internal sealed class ReplicaStorage : IDisposable
     private bool TryKeepAsSpare(LogSegment segment) =>
         _files.SyncsDirectory && _reserve.TryAddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
 
-    private void VerifySnapshot(LogPosition position)
+    /// <summary>With tiering, a damaged value must not stop the start, so only the keys are verified, by loading them.</summary>
+    /// <returns>The state, if it has been loaded.</returns>
+    private KeyValueState? VerifySnapshot(LogPosition position, Func<SnapshotFileReader, KeyValueState>? load)
     {
-        if (position == LogPosition.Start) return;
+        if (position == LogPosition.Start) return null;
         using var reader = Snapshots.Open(position);
+        if (load is not null && Snapshots.DataFiles.Values is not null) return load(reader);
         reader.Verify();
+        return null;
     }
 }

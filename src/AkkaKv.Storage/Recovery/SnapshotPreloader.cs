@@ -25,7 +25,9 @@ internal sealed class SnapshotPreloader
     public LoadedSnapshot? Take(LogPosition current)
     {
         var loaded = _task.GetAwaiter().GetResult();
-        return loaded?.Position == current ? loaded : null;
+        if (loaded?.Position == current) return loaded;
+        loaded?.State.Residency?.Dispose();
+        return null;
     }
 
     private static LoadedSnapshot? Load(SnapshotDirectory snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load)
