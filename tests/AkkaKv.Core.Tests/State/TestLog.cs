@@ -40,6 +40,9 @@ internal sealed class TestLog : IResultSink
     /// <summary>The results of the last request.</summary>
     public string LastResults => _last!.Value.Results;
 
+    /// <summary>Makes all values cold; null to keep them resident.</summary>
+    public ColdDisk? Disk { get; set; }
+
     public long Session { get; set; }
 
     public long Timestamp { get; set; } = 1_000_000;
@@ -111,7 +114,8 @@ internal sealed class TestLog : IResultSink
     {
         var entry = NextEntry(RequestBytes(session, sequence, low, write));
         State.MarkPending(entry);
-        State.Apply(entry, this);
+        if (Disk is null) State.Apply(entry, this);
+        else Disk.Apply(State, entry, this);
         return _last!.Value;
     }
 

@@ -23,10 +23,10 @@ internal sealed class RandomHistory
     private (byte[] Command, int Sent)? _upload;
     private string _last = "";
 
-    public RandomHistory(int seed, int level = FeatureLevel.Current)
+    public RandomHistory(int seed, int level = FeatureLevel.Current, string? group = null)
     {
         _random = new Random(seed);
-        _commands = new RandomCommands(_random);
+        _commands = new RandomCommands(_random, group);
         (Steady, _restarted) = (TestLog.AtLevel(level), TestLog.AtLevel(level));
     }
 
@@ -34,6 +34,13 @@ internal sealed class RandomHistory
 
     /// <summary>False to leave out restores.</summary>
     public bool Restores { get; init; } = true;
+
+    /// <summary>Makes all values of the restarted replica cold.</summary>
+    public ColdDisk? Disk
+    {
+        get => _restarted.Disk;
+        init => _restarted.Disk = value;
+    }
 
     /// <summary>The replies to the commits of restores.</summary>
     public List<string> Commits { get; } = [];
@@ -61,11 +68,14 @@ internal sealed class RandomHistory
         new[] { SystemTables.Libraries, SystemTables.Functions, SystemTables.LoadedScripts, SystemTables.LongLimit }
             .Select(table => state.FindTable(table) is { } item ? SnapshotTests.Describe(item) : ""));
 
+    public void Limit(MemoryLimits limits) =>
+        Array.ForEach([Steady, _restarted], log => Assert.Equal("OK", log.RunInternal(writer => SetMemoryLimits.Write(writer, limits))));
+
     private string[] NextCommand() => _commands.Next(Steady.State.Level);
 
     private int NextDatabase() => _random.Next(12) == 0 ? _random.Pick(UsedDatabases) : 0;
 
-    private string Run(string[] command, int database = 0)
+    public string Run(string[] command, int database = 0)
     {
         _last = string.Join(' ', command);
         return Run(writer => RandomCommands.Write(writer, command, database));
@@ -76,9 +86,13 @@ internal sealed class RandomHistory
         var (expected, actual) = (Steady.RunEvenIfLarge(write), _restarted.RunEvenIfLarge(write));
         Assert.True(expected == actual, $"After a restart, '{_last}' replies {actual} instead of {expected}");
         Assert.True(Steady.State.Checksum == _restarted.State.Checksum, $"After a restart, '{_last}' has another cost");
-        Assert.True(Steady.State.MemoryBytes == _restarted.State.MemoryBytes, $"After a restart, '{_last}' leaves another memory size");
+        Assert.Equal(Steady.State.Tiers.SeparableBytes, _restarted.State.Tiers.SeparableBytes);
+        Assert.True(SizeOf(Steady.State) == SizeOf(_restarted.State), $"After a restart, '{_last}' leaves another memory size");
         return expected;
     }
+
+    /// <summary>Stubs leave other slabs unused than their records do.</summary>
+    private long SizeOf(KeyValueState state) => Disk is null ? state.MemoryBytes : state.StoredBytes;
 
     private void Restart()
     {

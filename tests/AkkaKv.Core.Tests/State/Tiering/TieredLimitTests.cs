@@ -1,0 +1,108 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>Tests the logged memory limits of servers that all have tiering (rules R23 and R38).</summary>
+public sealed class TieredLimitTests
+{
+    private const int MemoryMax = 1_000_000, DataMax = 5_000_000, CommandBytes = 500_000, Keys = 100;
+
+    private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
+    private readonly ColdDisk _disk = new();
+
+    public static TheoryData<string, string> CheapWrites => new()
+    {
+        { "SETRANGE # 20000 x", "APPEND # y" }, { "SETRANGE # 100000 x", "SETBIT # 0 1" }, { "SETRANGE # 20000 x", "EXPIRE # 999" },
+        { "SETRANGE # 100000 x", "RENAME # #2" }, { "SETRANGE # 100000 x", "MOVE # 1" }, { "SETRANGE # 100000 x", "COPY # #2" },
+        { "RPUSH # a LONG", "LPOP #" }, { "HSET # a LONG", "HEXPIRE # 999 FIELDS 1 a" },
+    };
+
+    [Theory]
+    [InlineData(20_000, DataMax)]
+    [InlineData(100, MemoryMax * 3 / 4)]
+    public void Writes_end_at_max_data_or_when_what_stays_resident_fills_three_quarters_of_max_memory(int length, long expected)
+    {
+        Limit(DataMax, EvictionPolicy.NoEviction);
+        var (count, value) = (0, new string('v', length));
+
+        while (count < 99_999 && _log.Do("SET", $"key{count}", value) == "OK") count++;
+
+        Assert.StartsWith("-OOM", _log.LastResults);
+        Assert.InRange(_log.State.StoredBytes, expected - 1_000, expected + 30_000);
+        Assert.Equal("20", _log.Do(["DEL", .. Enumerable.Range(0, 20).Select(static key => $"key{key}")]));
+        Assert.Equal("OK", _log.Do("SET", "key0", value));
+    }
+
+    [Fact]
+    public void A_cache_evicts_only_beyond_max_data_and_reads_no_value_for_it()
+    {
+        Fill("SETRANGE # 20000 x");
+        Assert.True(Limit(DataMax, EvictionPolicy.AllKeysLru) is { Excess: < 0, Pressure: MemoryPressure.None });
+        Assert.True(Limit(2 * MemoryMax, EvictionPolicy.AllKeysLru) is { Excess: > 0, Pressure: MemoryPressure.Evicting });
+
+        for (var key = 0; key < Keys / 2; key++)
+        {
+            var stub = Assert.IsType<ColdItem>(_log.State.Peek(TestLog.Bytes($"key{key}:"), 0, ItemAccess.View));
+            _log.RunInternal(writer => RemovalIfUnchanged.Write<EvictIfUnchanged>(writer, stub, database: 0));
+        }
+
+        Assert.Equal("OK", _log.Do("SET", "new", "1"));
+        Assert.Equal(0, _disk.Values.Reads);
+    }
+
+    [Theory]
+    [MemberData(nameof(CheapWrites))]
+    public void One_entry_makes_a_bounded_amount_of_cold_data_resident(string create, string change)
+    {
+        Fill(create);
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+        var commands = ForAllKeys(change);
+        var script = string.Concat(commands.Select(static line => $"redis.pcall('{line.Replace(" ", "','")}') "));
+        Action<OperationWriter>[] entries =
+        [
+            writer => writer.Transaction([], commands),
+            writer => writer.Add("EVAL", script, "0"),
+            writer => Array.ForEach(commands, line => writer.Add(line.Split(' '))),
+        ];
+
+        foreach (var entry in entries)
+        {
+            var before = _log.State.ResidentBytes;
+            _log.RunEvenIfLarge(entry);
+            Assert.InRange(_disk.ResidentAfterEntry - before, long.MinValue, 2 * CommandBytes);
+        }
+
+        Assert.DoesNotMatch("^-", _log.LastResults);
+    }
+
+    [Theory]
+    [InlineData("SETRANGE # 20000 x", "SORT names BY * ALPHA")]
+    [InlineData("SETRANGE # 100000 x", "SORT names BY * ALPHA")]
+    [InlineData("HSET # a LONG", "SORT names BY *->a ALPHA")]
+    public void Sort_cannot_keep_more_cold_values_than_its_memory_holds(string create, string command)
+    {
+        Fill(create);
+        _log.Do(["RPUSH", "names", .. ForAllKeys("#")]);
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+
+        Assert.Matches("^-.*memory", _log.RunEvenIfLarge(writer => writer.Add(command.Split(' '))));
+    }
+
+    private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
+
+    private void Fill(string command)
+    {
+        foreach (var line in ForAllKeys(command)) _log.Do(line.Replace("LONG", new string('v', 100_000)).Split(' '));
+        _log.Disk = _disk;
+    }
+
+    private MemoryUse Limit(long dataMax, EvictionPolicy policy)
+    {
+        var limits = new MemoryLimits(new ServerLimits(MemoryMax, 0, 0, new HeapLimit(MemoryMax, CommandBytes), dataMax), policy, 0, 0, 0);
+        Assert.Equal("OK", _log.RunInternal(writer => SetMemoryLimits.Write(writer, limits)));
+        return new MemoryUse(_log.State, limits);
+    }
+}
