@@ -28,7 +28,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>The cause of a failure for the operator; null if the cause is ordinary and passes by itself.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>The slot of a key that changes too fast to be moved, or whose type the target lacks.</summary>
+    /// <summary>The slot of a key that changes too fast to be moved, that is damaged, or whose type the target lacks.</summary>
     public int? StuckSlot { get; private set; }
 
     /// <summary>True if the move has failed because the target lacks memory.</summary>
@@ -99,7 +99,13 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             if (!read.HasSucceeded || !copy.IsValid) yield return Fail();
             if (copy.Unsupported is { Key: var key })
                 yield return FailInSlotOf(key, $"upgrade all servers of shard {target}, which cannot store the type of");
+            if (copy.Unreadable is { } unreadable)
+                yield return FailInSlotOf(unreadable.Key, $"check the disk of the leader of shard {_source}, which cannot read");
             foreach (var wait in SendKeys(copy)) yield return wait;
+            if (copy.Values is not { IsIncomplete: true } values) continue;
+            var load = new ValueRead(values);
+            yield return new Suspension(Deadline, load);
+            if (!load.IsDone) yield return Fail("reading cold values from the disk takes too long");
         }
         while (copy.HasUnreadKeys);
     }

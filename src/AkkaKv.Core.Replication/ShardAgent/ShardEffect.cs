@@ -51,3 +51,11 @@ internal sealed class StateRead(Action<KeyValueState> read) : ShardEffect
 
     public void Complete(bool hasRun) => (HasSucceeded, IsDone) = (hasRun, true);
 }
+
+/// <summary>A call of <see cref="LoadedValues.Load"/>.</summary>
+internal sealed class ValueRead(LoadedValues values) : ShardEffect
+{
+    public LoadedValues Values => values;
+
+    public void Complete() => IsDone = true;
+}

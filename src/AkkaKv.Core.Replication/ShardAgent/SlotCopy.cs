@@ -17,12 +17,12 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>The number of keys that one read looks up on the replica's thread, which takes a few milliseconds.</summary>
     private const int LookupsMax = 4096;
 
-    /// <summary>The bytes of records that may wait in the queue. Each is a copy, which is made on the replica's thread.</summary>
+    /// <summary>The bytes of copies that may wait in the queue: records, which the replica's thread copies, and cold values.</summary>
     private const int CopiedBytesMax = 2 * 1024 * 1024;
 
     private static readonly Operation Delete = OperationTable.Named("del");
 
-    private readonly Queue<(KeyName Name, Item? Item, HeldItems.Held? Held)> _queue = new();
+    private readonly Queue<Found> _queue = new();
 
     /// <summary>The pinned version of each large key that the target has once it has accepted all that is encoded.</summary>
     private readonly Dictionary<KeyName, (Item Item, HeldItems.Held? Held)> _sent = [];
@@ -34,6 +34,9 @@ internal sealed class SlotCopy : IDisposable
 
     /// <summary>The keys of the current round that have not been looked up; null if there are none.</summary>
     private IEnumerator<KeyName>? _names;
+
+    /// <summary>The keys of the current round that are looked up again once <see cref="Values"/> have been loaded.</summary>
+    private List<KeyName> _cold = [];
 
     /// <summary>The bytes that are sent for <see cref="Largest"/>.</summary>
     private long _largestBytes;
@@ -72,7 +75,13 @@ internal sealed class SlotCopy : IDisposable
     public string? AbandonedBecause => _read?.AbandonedBecause;
 
     /// <summary>True while the current round has keys that <see cref="Read"/> has not looked up.</summary>
-    public bool HasUnreadKeys => _names is not null;
+    public bool HasUnreadKeys => _names is not null || _cold.Count > 0;
+
+    /// <summary>The cold values that <see cref="Read"/> has found, or null. The missing ones must be loaded before the next call.</summary>
+    public LoadedValues? Values { get; private set; }
+
+    /// <summary>A key whose cold value cannot be read. The copy cannot go on.</summary>
+    public KeyName? Unreadable { get; private set; }
 
     /// <summary>True until the target has accepted all keys that have been looked up.</summary>
     public bool HasUnsentKeys => !Unsent.IsEmpty || _records.HasFragments || _queue.Count > 0;
@@ -103,7 +112,7 @@ internal sealed class SlotCopy : IDisposable
         IsValid &= state.Tracker == _tracker;
         if (!IsValid) return;
         _read ??= new SlowRead(state, tables: []);
-        if (_names is null)
+        if (!HasUnreadKeys)
         {
             Keys = state.CountIn(_slots);
             Largest = null;
@@ -111,9 +120,12 @@ internal sealed class SlotCopy : IDisposable
             _names = _tracker.Take(_slots).GetEnumerator();
         }
 
-        while (_names is not null && _queue.Count < LookupsMax && _copiedBytes < CopiedBytesMax)
+        var (cold, loaded) = (_cold, Values);
+        (_cold, Values) = ([], null);
+        foreach (var name in cold) Enqueue(state, name, loaded);
+        while (_names is not null && _queue.Count + _cold.Count < LookupsMax && _copiedBytes + (Values?.Bytes ?? 0) < CopiedBytesMax)
         {
-            if (_names.MoveNext()) Enqueue(state, _names.Current);
+            if (_names.MoveNext()) Enqueue(state, _names.Current, loaded: null);
             else _names = null;
         }
     }
@@ -148,23 +160,33 @@ internal sealed class SlotCopy : IDisposable
 
     public void Dispose() => _read?.Dispose();
 
-    private static long CopiedBytesOf(Item? item) => item is { Header.Fits: true } ? item.MemoryBytes : 0;
-
     /// <summary>An expired key is sent as it is, so that both shards count the same keys.</summary>
-    private void Enqueue(KeyValueState state, KeyName name)
+    private void Enqueue(KeyValueState state, KeyName name, LoadedValues? loaded)
     {
-        var item = state.TableOf(name.Database)?.Find(name.Key, name.Hash, ItemAccess.Copy)?.Pin();
+        var stored = state.TableOf(name.Database)?.FindStored(name.Key, name.Hash, ItemAccess.Copy);
+        var item = stored is ColdItem cold
+            ? loaded?.Find(cold, ItemAccess.Copy) ?? (Values ??= new LoadedValues(state.Residency!.Values)).Find(cold, ItemAccess.Copy)
+            : stored?.Pin();
+        if (item is null && stored is not null)
+        {
+            if (loaded?.Failure is not null) Unreadable ??= name;
+            _cold.Add(name);
+            return;
+        }
+
         if (item is not null && DataTypeTable.Find(item.Type, _records.Features) is null) Unsupported = name;
-        _queue.Enqueue((name, item, item is not null && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null));
-        _copiedBytes += CopiedBytesOf(item);
+        var held = item is not null && stored is not ColdItem && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null;
+        var found = new Found(name, item, held, IsCold: stored is ColdItem);
+        _queue.Enqueue(found);
+        _copiedBytes += found.CopiedBytes;
         _tracker.OnCopied(name);
     }
 
     /// <summary>Begins to encode a key, or its removal. Returns the bytes of its value or patch.</summary>
-    private long Begin((KeyName Name, Item? Item, HeldItems.Held? Held) next)
+    private long Begin(Found next)
     {
-        var (name, item, held) = next;
-        _copiedBytes -= CopiedBytesOf(item);
+        var (name, item, held, isCold) = next;
+        _copiedBytes -= next.CopiedBytes;
         _sent.Remove(name, out var sent);
         if (sent.Held is not null) _read!.Items.Remove(sent.Held);
         if (_encoding is not null) _read!.Items.Remove(_encoding);
@@ -174,8 +196,9 @@ internal sealed class SlotCopy : IDisposable
             return 0;
         }
 
+        // A cold value is unlikely to change, and those of one slot may not fit into memory together.
         var wholeBytes = ItemDiff.BytesOf(item);
-        if (wholeBytes >= _patchedBytesMin) _sent.Add(name, (item, held));
+        if (wholeBytes >= _patchedBytesMin && !isCold) _sent.Add(name, (item, held));
         else _encoding = held;
         if (sent.Item is { } old && ItemDiff.Between(old, item) is { } patch)
         {
@@ -185,5 +208,10 @@ internal sealed class SlotCopy : IDisposable
 
         _records.WriteHeader(name.Database, item);
         return wholeBytes;
+    }
+
+    private readonly record struct Found(KeyName Name, Item? Item, HeldItems.Held? Held, bool IsCold)
+    {
+        public long CopiedBytes => IsCold || Item is { Header.Fits: true } ? Item!.MemoryBytes : 0;
     }
 }

@@ -40,6 +40,11 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
             ended.Call.Complete(ended.Reply);
             Step();
         });
+        Receive<ValuesLoaded>(loaded =>
+        {
+            loaded.Read.Complete();
+            Step();
+        });
         Receive<ReadEnded>(ended =>
         {
             ended.Read.Complete(ended.HasRun);
@@ -103,11 +108,15 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
         var self = Self;
         if (effect is ShardCall call)
             _links.Call(call.Shard, call.Request, reply => self.Tell(new CallEnded(call, reply), ActorRefs.NoSender));
+        else if (effect is ValueRead read)
+            read.Values.Load(isForLog: false, () => self.Tell(new ValuesLoaded(read), ActorRefs.NoSender));
         else
             _replica.Tell(new ClientRead(ReadScope.WholeStore, default, new ReadSink((StateRead)effect, self)));
     }
 
     private sealed record CallEnded(ShardCall Call, RespValue? Reply);
+
+    private sealed record ValuesLoaded(ValueRead Read);
 
     private sealed record ReadEnded(StateRead Read, bool HasRun);
 

@@ -137,6 +137,12 @@ internal sealed class TestDeployment : IDisposable
             return;
         }
 
+        if (effect is ValueRead load)
+        {
+            load.Values.Load(isForLog: false, load.Complete);
+            return;
+        }
+
         var call = (ShardCall)effect;
         Calls.Add(NameOf(call));
         var result = Delivers(call) ? Submit(call.Shard, call.Request) : null;
