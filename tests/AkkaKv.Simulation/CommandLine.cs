@@ -27,6 +27,8 @@ internal static class CommandLine
           --sick-minority   only a minority has faults, and the others must stay available
           --module-types    the registers are JSON documents, filters and sketches
           --search          clients change and query search indexes
+          --tiering         one server drops all values that it can, one some, and one none
+          --damaged-values  like --tiering, and cold values of one server are damaged
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -36,7 +38,7 @@ internal static class CommandLine
     public static int Run(string[] args, TextWriter output)
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var (trace, sickMinority, moduleTypes, searches) = (false, false, false, false);
+        var flags = new List<string>();
         Mutant? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
@@ -45,21 +47,9 @@ internal static class CommandLine
             {
                 return FindCatchingSeeds(output);
             }
-            else if (args[i] == "--sick-minority")
+            else if (args[i] is "--trace" or "--sick-minority" or "--module-types" or "--search" or "--tiering" or "--damaged-values")
             {
-                sickMinority = true;
-            }
-            else if (args[i] == "--module-types")
-            {
-                moduleTypes = true;
-            }
-            else if (args[i] == "--search")
-            {
-                searches = true;
-            }
-            else if (args[i] == "--trace")
-            {
-                trace = true;
+                flags.Add(args[i]);
             }
             else if (args[i] is "--mutant" or "--liar" && i + 1 < args.Length
                 && MutantCatalog.All.FirstOrDefault(
@@ -88,8 +78,14 @@ internal static class CommandLine
         int? Number(string flag) => numbers.TryGetValue(flag, out var value) ? (int)value : null;
         var options = new ScheduleOptions(
             Number("--steps"), Number("--servers"), Number("--founders"), Number("--transfers"), Number("--scripters"), without,
-            sickMinority, mutant)
-        { ModuleTypes = moduleTypes, Searches = searches };
+            flags.Contains("--sick-minority"), mutant)
+        {
+            ModuleTypes = flags.Contains("--module-types"),
+            Searches = flags.Contains("--search"),
+            Tiering = flags.Contains("--tiering"),
+            DamagedValues = flags.Contains("--damaged-values"),
+        };
+        var trace = flags.Contains("--trace");
         return numbers.TryGetValue("--seed", out var seed)
             ? RunOne(Schedules.Create(seed, options, recordsLines: trace), seed, trace, output)
             : RunMany(numbers, options, output);

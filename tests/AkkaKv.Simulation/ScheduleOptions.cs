@@ -21,11 +21,18 @@ internal readonly record struct ScheduleOptions(
     /// <summary>See <see cref="Plan.Searches"/>.</summary>
     public bool Searches { get; init; }
 
+    /// <summary>See <see cref="Plan.HasTiering"/>.</summary>
+    public bool Tiering { get; init; }
+
+    /// <summary>See <see cref="Plan.DamagesValues"/>.</summary>
+    public bool DamagedValues { get; init; }
+
     /// <summary>The flags that reproduce these options, each after a space.</summary>
     public string Flags =>
         Flag("steps", Steps) + Flag("servers", Servers) + Flag("transfers", Transfers) + Flag("scripters", Scripters)
         + Flag("founders", Founders) + (Without == Faults.None ? "" : $" --without {Without}") + (SickMinority ? " --sick-minority" : "")
-        + (ModuleTypes ? " --module-types" : "") + (Searches ? " --search" : "");
+        + (ModuleTypes ? " --module-types" : "") + (Searches ? " --search" : "") + (Tiering ? " --tiering" : "")
+        + (DamagedValues ? " --damaged-values" : "");
 
     public Plan Apply(Plan plan) => plan with
     {
@@ -38,6 +45,8 @@ internal readonly record struct ScheduleOptions(
         HasSickMinority = SickMinority || plan.HasSickMinority,
         UsesModuleTypes = ModuleTypes || plan.UsesModuleTypes,
         Searches = Searches || plan.Searches,
+        HasTiering = Tiering || DamagedValues || plan.HasTiering,
+        DamagesValues = DamagedValues || plan.DamagesValues,
     };
 
     private static string Flag(string name, int? value) => value is null ? "" : $" --{name} {value}";

@@ -61,6 +61,13 @@ internal sealed record CheckpointMutant(string Name, string Violation)
     /// <summary>Sees the state before an entry, and returns what runs after it.</summary>
     public Func<KeyValueState, Action>? BeforeEntry { get; init; }
 
+    public Action<KeyValueState>? BeforeResidencyStep { get; init; }
+
+    public Action<KeyValueState>? AfterViewOpened { get; init; }
+
+    /// <summary>Looks up the key of a stub, with its value.</summary>
+    public Func<KeyTable, ColdItem, Item?> Find { get; init; } = static (table, stub) => table.Find(stub.Key, stub.Hash, ItemAccess.Copy);
+
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;
 
     public Func<ReplicaStorage, KeyValueState, Checkpoint> Begin { get; init; } =

@@ -22,16 +22,19 @@ internal sealed class CheckpointSchedule
     private readonly CheckpointedStore _store;
     private readonly SimulatedFileSystem _receiver;
 
-    public CheckpointSchedule(int seed, CheckpointMutant? mutant = null)
+    public CheckpointSchedule(int seed, CheckpointMutant? mutant = null, bool hasTiering = false)
     {
+        Tiering = hasTiering ? new StoreTiering(new Random(~seed), mutant ?? CheckpointMutant.None) : null;
         _random = new Random(seed);
         _commands = new RandomCommands(_random);
-        _store = new CheckpointedStore(new SimulatedFileSystem((ulong)seed), mutant);
+        _store = new CheckpointedStore(new SimulatedFileSystem((ulong)seed), mutant, tiering: Tiering);
         _receiver = new SimulatedFileSystem((ulong)seed);
     }
 
     /// <summary>What has happened, for checks of the coverage.</summary>
     public SortedSet<string> Events { get; } = [];
+
+    public StoreTiering? Tiering { get; }
 
     public void Run(int rounds)
     {
@@ -48,7 +51,14 @@ internal sealed class CheckpointSchedule
             }
         }
 
+        Tiering?.CloseView();
         _store.Checkpoint();
+        if (Tiering is not null)
+        {
+            StoreTiering.Settle(_store.State);
+            _store.Storage.CleanUp();
+        }
+
         var files = _store.Disk.Names.Count(static name => name.Contains(".kv", StringComparison.Ordinal) || name.Contains("-part-"));
         if (files != 1 + _store.Storage.SnapshotSize.DataFiles) throw new SafetyViolationException("R37: unused files remain");
         _store.Restart();
@@ -70,6 +80,7 @@ internal sealed class CheckpointSchedule
             case < 94: RemoveExpired(); break;
             case < 97: ChangeBlocks(); break;
             case < 99: RollBack(key); break;
+            case 99 when Tiering is not null && few == 0: _store.Do(_random.Pick(["FLUSHDB", "FLUSHALL"])); break;
             default: _store.Do("SWAPDB", "0", "1"); break;
         }
     }
@@ -138,6 +149,9 @@ internal sealed class CheckpointSchedule
     {
         _store.Checkpoint();
         var victim = _random.Next(3) == 0 ? null : _random.Pick([.. _store.Disk.Names.Where(FileNames.IsPartOfSnapshot)]);
+
+        // A single server has no other copy of a cold value.
+        if (_store.State.Residency is not null && FileNames.IsDataFile(victim ?? "", out _)) victim = null;
         if (victim is not null && _random.Next(3) == 0) _store.Disk.Delete(victim);
         else if (victim is not null) _store.Disk.FlipBit(victim, _random.Next(8 * _store.Disk.Content(victim).Length));
 

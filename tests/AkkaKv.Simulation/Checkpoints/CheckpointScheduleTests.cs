@@ -8,7 +8,7 @@ public sealed class CheckpointScheduleTests
     private const int Rounds = 60;
     private const int Seeds = 15;
 
-    public static TheoryData<string> Mutants => [.. CheckpointMutant.All.Select(static mutant => mutant.Name)];
+    public static TheoryData<string> Mutants => [.. CheckpointMutant.All.Concat(TieringMutants.All).Select(static mutant => mutant.Name)];
 
     [Fact]
     public void Every_start_loads_the_state_of_its_checkpoint()
@@ -28,15 +28,32 @@ public sealed class CheckpointScheduleTests
         Assert.Empty(work.SelectMany(static name => (string[])[name, $"crash in {name}", $"full disk in {name}", "repair"]).Except(events));
     }
 
+    [Fact]
+    public void Cold_values_change_no_reply_and_leave_no_file_behind()
+    {
+        var events = new SortedSet<string>();
+        for (var seed = 1; seed <= LongRun.Count(5, 200); seed++)
+        {
+            var schedule = new CheckpointSchedule(seed, hasTiering: true);
+
+            if (Record.Exception(() => schedule.Run(Rounds)) is { } failure) Assert.Fail($"seed {seed}: {failure}");
+
+            events.UnionWith([.. schedule.Events, .. schedule.Tiering!.Events]);
+        }
+
+        string[] expected = ["on", "off", "drop", "promotion", "view", "damage", "crash in checkpoint", "full disk in checkpoint"];
+        Assert.Empty(expected.Except(events));
+    }
+
     [Theory]
     [MemberData(nameof(Mutants))]
     public void Mutant_is_caught_by_one_of_these_schedules(string name)
     {
-        var mutant = CheckpointMutant.All.Single(mutant => mutant.Name == name);
-        var others = new List<string>();
+        var mutant = CheckpointMutant.All.Concat(TieringMutants.All).Single(mutant => mutant.Name == name);
+        var (others, hasTiering) = (new List<string>(), TieringMutants.All.Contains(mutant));
         for (var seed = 1; seed <= Seeds; seed++)
         {
-            if (Record.Exception(() => new CheckpointSchedule(seed, mutant).Run(Rounds)) is not { } failure) continue;
+            if (Record.Exception(() => new CheckpointSchedule(seed, mutant, hasTiering).Run(Rounds)) is not { } failure) continue;
             if (Regex.IsMatch(failure.Message, mutant.Violation)) return;
             others.Add(failure.Message);
         }

@@ -31,10 +31,14 @@ internal sealed class CheckpointedStore : IResultSink
     private readonly SnapshotContents _contents = new();
     private readonly CheckpointMutant _mutant;
     private readonly StorageOptions _options;
+    private readonly StoreTiering? _tiering;
     private long _sequence;
+    private byte[] _results = [];
 
-    public CheckpointedStore(SimulatedFileSystem disk, CheckpointMutant? mutant = null, StorageOptions? options = null)
+    public CheckpointedStore(
+        SimulatedFileSystem disk, CheckpointMutant? mutant = null, StorageOptions? options = null, StoreTiering? tiering = null)
     {
+        _tiering = tiering;
         (Disk, _mutant, _options) = (disk, mutant ?? CheckpointMutant.None, options ?? DefaultOptions);
         Start();
         Storage.Log.Write([new() { Kind = DurableRecordKind.Identity, Ticket = 0, ClusterId = Cluster, Mode = StoreMode.Voter }]);
@@ -67,14 +71,20 @@ internal sealed class CheckpointedStore : IResultSink
         var position = new LogPosition(new Epoch(1, 0, 7), State.AppliedIndex.Next);
         _committed.Add(new Entry(position, ++Timestamp, EntryKind.Requests, request.WrittenMemory));
         Reference.Apply(_committed[^1], this);
-        var afterwards = _mutant.BeforeEntry?.Invoke(State);
+        var (expected, afterwards) = (_results, _mutant.BeforeEntry?.Invoke(State));
         State.Apply(_committed[^1], this);
         afterwards?.Invoke();
+        _tiering?.Step(State, Reference);
+        if (!expected.SequenceEqual(_results) || State.Checksum != Reference.Checksum || State.StoredBytes != Reference.StoredBytes)
+            throw new SafetyViolationException($"R38: the reply, the checksum or the size differs after {position}");
         Storage.Budget.State = (State.Size, State.AppliedIndex);
     }
 
-    public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
+    public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
+    {
         Assert.Equal(RequestOutcome.Executed, outcome);
+        _results = results.ToArray();
+    }
 
     /// <summary>Appends the committed entries to the log. Returns false if the disk is full.</summary>
     public bool TryWriteLog()
@@ -94,10 +104,13 @@ internal sealed class CheckpointedStore : IResultSink
     /// <param name="meanwhile">Runs after the state has been captured.</param>
     public void Checkpoint(Action? meanwhile = null)
     {
-        _contents.OnBegun(State);
+        StoreTiering.Settle(State);
+        _contents.OnBegun(Reference);
         var checkpoint = _mutant.Begin(Storage, State);
+        _tiering?.IsCapturing = true;
         meanwhile?.Invoke();
         checkpoint.Write();
+        _tiering?.IsCapturing = false;
         TryWriteLog();
         MakeCurrent(Storage, checkpoint.Position);
     }
@@ -105,7 +118,8 @@ internal sealed class CheckpointedStore : IResultSink
     /// <summary>Opens the storage, checks what it loads, and catches up.</summary>
     public void Start()
     {
-        (Storage, State) = Open(Disk);
+        (Storage, State) = Open(Disk, _tiering?.OnStarting(Disk));
+        if (Storage.Snapshots.DataFiles.Values is { } values) State.Residency ??= new Residency(State, values);
         foreach (var entry in _committed.Skip((int)State.AppliedIndex.Value)) State.Apply(entry, this);
         if (ReferenceState.Difference(State, Reference) is { } difference) throw new SafetyViolationException($"R37: {difference}");
         Storage.Budget.State = (State.Size, State.AppliedIndex);
@@ -119,9 +133,9 @@ internal sealed class CheckpointedStore : IResultSink
     }
 
     /// <summary>Opens a disk that has one of this store's snapshots or none, and checks its contents.</summary>
-    public (ReplicaStorage Storage, KeyValueState State) Open(SimulatedFileSystem disk)
+    public (ReplicaStorage Storage, KeyValueState State) Open(SimulatedFileSystem disk, Func<IDataFiles, ValueStore>? values = null)
     {
-        var storage = ReplicaStorage.Open(_mutant.Disk(disk), _options);
+        var storage = ReplicaStorage.Open(_mutant.Disk(disk), _options with { CreateValueStore = values });
         var state = storage.Load(file => file?.ReadState() ?? new KeyValueState(Cluster)).State;
         _contents.OnLoaded(state);
         return (storage, state);

@@ -121,7 +121,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             if (PositionOf(applied.Index) != applied)
                 throw new SafetyViolationException($"I4: {server.Id} applied {applied}, but {PositionOf(applied.Index)} is committed");
             _applied[server.Id.Ordinal] = applied;
-            if (!replica.IsExecutingLargeWork) CheckWork(server, replica.State);
+            if (!replica.IsExecutingLargeWork) server.Tiering.TryRead(() => CheckWork(server, replica.State));
             cluster.Trace.Add(4, server.Id.Ordinal, applied.Index.Value, (long)applied.Epoch.Round);
         }
 

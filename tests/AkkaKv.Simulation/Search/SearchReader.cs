@@ -79,7 +79,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
 
         foreach (var key in SearchSchema.Covered.Select(Encoding.ASCII.GetBytes))
         {
-            if (state.TableOf(0) is not { } table || table.Find(key, table.Hash(key), ItemAccess.Copy) is not { } stored) continue;
+            if (state.TableOf(0) is not { } table || table.FindStored(key, table.Hash(key), ItemAccess.Copy) is not { } stored) continue;
             var what = stored.ExpireAt <= state.ExpiryTime ? SearchEvent.QueryOverExpiredKey : SearchEvent.QueryOverExpiredField;
             workload.Count(what, stored.DueAt <= state.ExpiryTime);
         }

@@ -13,6 +13,7 @@ internal static class DeploymentCommandLine
           shards --mutants                                find the first seed that catches each mutant
           shards --messages                               count the messages per server with 1, 4 and 64 shards
         With --module-types, the keys of a schedule are JSON documents, filters and sketches. --search adds queries over all shards.
+        With --tiering, most servers have cold values.
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -21,8 +22,8 @@ internal static class DeploymentCommandLine
         if (args is ["--mutants"]) return FindCatchingSeeds(output);
         if (args is ["--messages"]) return PrintMessageCounts(output);
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var (trace, moduleTypes, search, mutant) = (false, false, false, DeploymentMutant.None);
-        for (var rest = args; rest.Length > 0; rest = rest[(rest[0] is "--trace" or "--module-types" or "--search" ? 1 : 2)..])
+        var (trace, moduleTypes, search, tiering, mutant) = (false, false, false, false, DeploymentMutant.None);
+        for (var rest = args; rest.Length > 0; rest = rest[(rest[0] is "--trace" or "--module-types" or "--search" or "--tiering" ? 1 : 2)..])
         {
             switch (rest)
             {
@@ -34,6 +35,9 @@ internal static class DeploymentCommandLine
                     break;
                 case ["--search", ..]:
                     search = true;
+                    break;
+                case ["--tiering", ..]:
+                    tiering = true;
                     break;
                 case ["--mutant", var name, ..] when Find(name) is { } found:
                     mutant = found;
@@ -49,6 +53,7 @@ internal static class DeploymentCommandLine
         }
 
         if (moduleTypes) mutant = mutant with { UsesModuleTypes = true };
+        if (tiering) mutant = mutant with { HasTiering = true };
         if (search) mutant = mutant with { UsesSearch = true };
         return numbers.TryGetValue("--seed", out var seed) ? RunOne(seed, mutant, trace, output) : RunMany(numbers, mutant, output);
     }

@@ -159,6 +159,9 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     /// <summary>False if a store uses links to shards that list another in its place.</summary>
     public bool ChecksRecognition { get; init; } = true;
 
+    /// <summary>See <see cref="World.Plan.HasTiering"/>.</summary>
+    public bool HasTiering { get; init; }
+
     /// <summary>See <see cref="DeploymentPlan.UsesModuleTypes"/>.</summary>
     public bool UsesModuleTypes { get; init; }
 

@@ -39,7 +39,8 @@ internal static class DeploymentSchedules
     public static string Describe(ulong seed, SimulatedDeployment run, Exception failure) =>
         $"seed {seed}: {(failure is SafetyViolationException or InvariantException ? failure.Message : failure)}\n"
         + $"replay: dotnet run --project tests/AkkaKv.Simulation -- shards --seed {seed} --trace"
-        + (run.Plan.UsesModuleTypes ? " --module-types" : "") + (run.Search is null ? "" : " --search");
+        + (run.Plan.UsesModuleTypes ? " --module-types" : "") + (run.Search is null ? "" : " --search")
+        + (run.Mutant.HasTiering ? " --tiering" : "");
 }
 
 /// <summary>What some schedules have exercised together.</summary>

@@ -97,6 +97,16 @@ internal sealed class SimulatedAgent(SimulatedDeployment deployment, SimulatedSh
             return;
         }
 
+        if (effect is ValueRead load)
+        {
+            load.Values.Load(isForLog: false, () =>
+            {
+                load.Complete();
+                Schedule();
+            });
+            return;
+        }
+
         var read = (StateRead)effect;
         shard.Read(server, ReadScope.WholeStore, default, read.Read, hasRun =>
         {

@@ -24,6 +24,7 @@ internal sealed class SimulatedDeployment
         Mutant = mutant ?? DeploymentMutant.None;
         Plan = plan ?? (Mutant.Scenario is null ? DeploymentPlan.Draw(_random.Fork()) : Mutant.Plan);
         if (Mutant.UsesModuleTypes) Plan = Plan.WithModuleTypes();
+        if (Mutant.HasTiering) Plan = Plan with { Stores = [.. Plan.Stores.Select(static store => store with { HasTiering = true })] };
         Trace = new Trace(Timeline, recordsLines);
         Links = new SimulatedShardLinks(this, _random.Fork());
         Keys = new ShardedKeys(_random.Fork(), Plan.UsesModuleTypes);

@@ -103,7 +103,9 @@ internal sealed class SimulatedSlotRouter(SimulatedDeployment deployment, Prng r
         var (access, redirection) = (SlotAccess.Served, (RespValue?)null);
         var scope = random.Chance(0.8) ? ReadScope.Key : ReadScope.WholeStore;
         if (scope == ReadScope.Key && replica.Reads.TryGet(key.Bytes, item => Admit(replica.State, item), key.Database)) OnRead(true);
-        else connection.Shard.Read(connection.Server, scope, key.Bytes, state => Admit(state, state.Peek(key.Bytes, key.Database)), OnRead);
+        else connection.Shard.Read(connection.Server, scope, key.Bytes, Peek, OnRead);
+
+        void Peek(KeyValueState state) => connection.Server.Tiering.RunAsClient(() => Admit(state, state.Peek(key.Bytes, key.Database)));
 
         void Admit(KeyValueState state, Item? item)
         {

@@ -83,6 +83,12 @@ internal sealed record Plan
     /// <summary>Whether clients change and query search indexes, instead of the ordinary clients.</summary>
     public bool Searches { get; init; }
 
+    /// <summary>Whether most servers have cold values, see <see cref="Tiering.ServerTiering"/>.</summary>
+    public bool HasTiering { get; init; }
+
+    /// <summary>Whether cold values of the first server are damaged.</summary>
+    public bool DamagesValues { get; init; }
+
     /// <summary>The heap of all servers but the second, which is then at times too small for the indexes; 0 for no limit.</summary>
     public long SmallHeapBytes { get; init; }
 

@@ -4,6 +4,7 @@ using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.Search;
+using AkkaKv.Simulation.Tiering;
 using AkkaKv.Storage;
 using AkkaKv.Verification;
 
@@ -51,6 +52,7 @@ internal sealed class SimulatedCluster
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         if (Plan.UsesModuleTypes) Plan = ModuleRegister.AdjustPlan(Plan);
         if (Plan.Searches) Plan = SearchWorkload.AdjustPlan(Plan, _random);
+        if (Plan.HasTiering) Plan = ServerTiering.AdjustPlan(Plan);
         Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
@@ -60,7 +62,7 @@ internal sealed class SimulatedCluster
         Keys = new KeySpace(Plan.Keys, Checks.Reference, seed, Plan.RegisterKinds);
         Servers = new SimulatedServer[Plan.Servers];
         for (byte ordinal = 0; ordinal < Servers.Length; ordinal++)
-            Servers[ordinal] = new SimulatedServer(this, new ReplicaId(ordinal), _random.Fork());
+            Servers[ordinal] = new SimulatedServer(this, new ReplicaId(ordinal), _random.Fork(), new Prng(seed + 37 + ordinal));
         _clients = new SimulatedClient[Plan.Servers * Plan.ClientsPerServer];
         for (var i = 0; i < _clients.Length; i++) _clients[i] = new SimulatedClient(this, i, i % Plan.Servers, _random.Fork());
         var transfers = new Prng(seed + 1); // A separate generator, so that these clients do not change the other draws.
@@ -229,6 +231,7 @@ internal sealed class SimulatedCluster
         if (Corruption.IsDisputed) return;
         RunUntil(IsQuiet, "all replicas have applied everything");
         if (Search is not null) RunUntil(() => IsQuiet() && Search.IsBuilt, "all replicas have built their indexes");
+        if (Plan.DamagesValues) RunUntil(() => IsQuiet() && Members.All(HasIntactValues), "all damaged values are repaired");
         CheckEnd();
         Search?.CheckEnd();
     }
@@ -365,6 +368,8 @@ internal sealed class SimulatedCluster
         RepairAcrossBuilds = Servers[id.Ordinal].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         Heap = id.Ordinal != 1 && Plan.SmallHeapBytes > 0 ? new HeapTable(Plan.SmallHeapBytes, maxMemory: 0) : new HeapTable(),
+        DataBytesMax = Servers[id.Ordinal].Tiering.Mode == TieringMode.Off ? 0 : 1L << 40,
+        DropsAllValues = Servers[id.Ordinal].Tiering.Mode == TieringMode.DropsAll,
         EvictionPolicy = Plan.EvictionPolicy,
         EvictionLagBytes = Plan.EvictionLagBytes,
         CommandTimeMax = Plan.CommandTimeMax,
@@ -376,6 +381,9 @@ internal sealed class SimulatedCluster
 
     private static bool IsCorrect(SimulatedServer server) =>
         server.Replica is { Status.Divergence: Divergence.None } replica && !StateCorruption.IsIn(replica.State);
+
+    private static bool HasIntactValues(SimulatedServer server) => server.Replica is { DamagedValues: 0, State: var state }
+        && server.Tiering.TryRead(() => StateDigest.Of(state));
 
     private bool HasUpload(SimulatedServer server) => Checks.Reference.State?.Uploads.HasUploadOf(server.Id) == true;
 

@@ -37,6 +37,16 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     public void ReadAt(SimulatedServer server, LogIndex? readIndex = null)
     {
         _server = server;
+        Read(() => BeginRead(server, readIndex));
+    }
+
+    private void Read(Action read) => _server!.Tiering.RunAsClient(() =>
+    {
+        if (!_server.Tiering.TryRead(read)) OnRefused(ReplyStatus.Diverged);
+    });
+
+    private void BeginRead(SimulatedServer server, LogIndex? readIndex)
+    {
         var replica = server.Replica!;
         if (_operations.Count == 1)
         {
@@ -83,7 +93,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         Keys.Add(Register.Of(key).KeyOf(key));
     }
 
-    public void OnReadable(KeyValueState state) => OnRead(state.AppliedIndex, [.. ValuesIn(state)]);
+    public void OnReadable(KeyValueState state) => Read(() => OnRead(state.AppliedIndex, [.. ValuesIn(state)]));
 
     public void OnRefused(ReplyStatus status)
     {

@@ -101,6 +101,7 @@ internal sealed partial class SimulatedServer
         SegmentBytes = _cluster.Plan.SegmentBytes,
         ReserveBytes = 16 * 1024,
         DataFileBytes = 500,
+        CreateValueStore = Tiering.OnStarting(),
         PrepareInBackground = false,
     };
 

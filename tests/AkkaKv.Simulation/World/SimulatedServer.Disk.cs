@@ -180,7 +180,7 @@ internal sealed partial class SimulatedServer
     {
         if (reader is null) return new KeyValueState(_storage?.Log.ClusterId ?? Durable!.Cluster);
         var state = reader.ReadState(new SnapshotReader { SupportedOperations = Software });
-        _cluster.SnapshotContents.OnLoaded(state);
+        Tiering.TryRead(() => _cluster.SnapshotContents.OnLoaded(state));
         return state;
     }
 

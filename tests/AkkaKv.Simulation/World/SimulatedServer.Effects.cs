@@ -74,7 +74,10 @@ internal sealed partial class SimulatedServer
 
                 break;
             case Effect.ExecuteLargeWork large:
-                ExecuteLargeWork(large.Work, replica);
+                ExecuteLargeWork(large.Work, large.IsBrief, replica);
+                break;
+            case Effect.LoadValues load:
+                load.Values.Load(isForLog: true, () => PostToReplica(replica.OnValuesLoaded));
                 break;
             default:
                 break;
@@ -82,13 +85,13 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>Executes the entry now and completes it later, so that reads, messages and crashes fall in between.</summary>
-    private void ExecuteLargeWork(ILargeWork work, Replica replica)
+    private void ExecuteLargeWork(ILargeWork work, bool isBrief, Replica replica)
     {
         work.Execute();
         _cluster.Search?.Count(SearchEvent.OffThreadStep, work is LargeDerivationStep);
         _cluster.LargeEntries++;
         var generation = Generation;
-        Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20)), () =>
+        Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20) / (isBrief ? 20 : 1)), () =>
         {
             if (generation == Generation) PostToReplica(replica.OnLargeWorkExecuted);
         });
@@ -176,6 +179,9 @@ internal sealed partial class SimulatedServer
         if (_storage!.Budget.IsUpdateDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 
+        // The server that drops everything always wants one, which would make its schedules slow.
+        if (replica.WantsCheckpoint && _cluster.Plan.MemoryBytesMax + _cluster.Plan.SmallHeapBytes > 0) BeginSnapshot(replica);
+
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
         var isShort = _reportedSpace <= DiskRoom.Short && (replica.State.AppliedIndex > _snapshotAt || replica.WaitsForDisk);
@@ -186,16 +192,18 @@ internal sealed partial class SimulatedServer
     private void BeginSnapshot(Replica replica)
     {
         if (replica.State.IsMetadataOnly || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
-        if (replica.IsExecutingLargeWork || _storage!.Checkpoints.IsBusy) return;
-        if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !(replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short)) return;
-        _cluster.SnapshotContents.OnBegun(replica.State);
+        if (replica.IsExecutingLargeWork || _storage!.Checkpoints.IsBusy || replica.State.Residency?.IsSettled == false) return;
+        var isAwaited = replica.WantsCheckpoint || (replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short);
+        if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !isAwaited) return;
+        Tiering.TryRead(() => _cluster.SnapshotContents.OnBegun(replica.State));
         var snapshot = _storage.Checkpoints.Begin(replica.State);
         _snapshotAt = snapshot.Position.Index;
-        var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
+        var (generation, check) = (Generation, (Action?)null);
+        Tiering.TryRead(() => check = Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * _cluster.Plan.SnapshotMilliseconds), () =>
         {
             if (generation != Generation) return;
-            check();
+            check?.Invoke();
             TryRun(() => WriteOwnSnapshot(snapshot));
         });
     }

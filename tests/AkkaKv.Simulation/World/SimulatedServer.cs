@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Tiering;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation.World;
@@ -23,7 +24,7 @@ internal sealed partial class SimulatedServer
     private bool _isLeaving;
     private int _sendsBeforePause;
 
-    public SimulatedServer(SimulatedCluster cluster, ReplicaId id, Prng random)
+    public SimulatedServer(SimulatedCluster cluster, ReplicaId id, Prng random, Prng tiering)
     {
         _cluster = cluster;
         _random = random;
@@ -31,12 +32,15 @@ internal sealed partial class SimulatedServer
         Clock = new SimulatedClock(cluster.Timeline, (1 + random.Next(1_000_000)) * 1_000_000_000L, (random.Next(5_000) - 2_500) / 50);
         Disk = new SimulatedFileSystem(random.NextBits());
         Membership = new ServerMembership(id, cluster.Roster, random);
+        Tiering = new ServerTiering(cluster, this, tiering);
         Changes = new ChangeFeed { Subscribers = new PublishRecorder(cluster.Checks.Reference.Published) };
     }
 
     public ReplicaId Id { get; }
 
     public SimulatedClock Clock { get; }
+
+    public ServerTiering Tiering { get; }
 
     public ServerMembership Membership { get; private set; }
 
@@ -253,6 +257,7 @@ internal sealed partial class SimulatedServer
         var replica = Replica!;
         try
         {
+            Tiering.IsOnReplicaThread = true;
             _replicaMailbox.Drain();
         }
         catch (StorageRolledBackException found)
@@ -264,11 +269,18 @@ internal sealed partial class SimulatedServer
         {
             throw new SafetyViolationException($"R22: {Id} received data of an unsupported feature level: {found.Message}", found);
         }
+        finally
+        {
+            Tiering.IsOnReplicaThread = false;
+        }
 
         if (Replica != replica) return;
         _cluster.Search?.BeforeReplicaStep(this);
+        Tiering.IsOnReplicaThread = true;
         if (_replicaMailbox.TickDue) replica.Tick();
         else replica.Flush();
+        Tiering.AfterReplicaStep(replica);
+        Tiering.IsOnReplicaThread = false;
         _backlog.Check(Id, replica, _cluster.Plan);
         _replicaMailbox.TickDue = false;
         Wake(_replicaMailbox, replica.NextWake, ProcessReplica);

@@ -46,7 +46,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
 
     public void OnReadable(KeyValueState state)
     {
-        ReadBalances(state);
+        _server!.Tiering.RunAsClient(() => ReadBalances(state));
         StartTransfer();
     }
 

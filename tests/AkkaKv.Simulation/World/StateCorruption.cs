@@ -61,9 +61,10 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
         switch (notice)
         {
             case Notice.StateDiverged when !IsIn(server.Replica!.State):
+            case Notice.StateUnreadable when !cluster.Plan.DamagesValues:
             case Notice.ChecksumsDisputed when Count == 0:
                 throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
-            case Notice.StateDiverged:
+            case Notice.StateDiverged or Notice.StateUnreadable:
                 _alarmedGeneration[server.Id.Ordinal] = server.Generation;
                 Alarms++;
                 break;

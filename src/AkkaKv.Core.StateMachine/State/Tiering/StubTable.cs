@@ -34,7 +34,7 @@ internal sealed class StubTable
 
     /// <summary>Returns by how much a stub is smaller than its item.</summary>
     public static long SavedBy(Item item) => item.Header is { Fits: true } header
-        ? SizeClass.BytesOf(header.Class) - SizeClass.BytesOf(HeaderFor(header).Class)
+        ? Math.Max(0, SizeClass.BytesOf(header.Class) - SizeClass.BytesOf(HeaderFor(header).Class))
         : item.MemoryBytes - ObjectBytes - HeapSize.OfBytes(item.Key.Length);
 
     public void Encode(ColdItem item, in KeyRecord stub)
