@@ -23,8 +23,11 @@ internal sealed class LargeDocumentWrites
     private readonly DocumentValues _before = new();
     private readonly DocumentValues _after = new();
 
-    /// <summary>The pinned version of each document before its first write; null if there was none.</summary>
-    private Dictionary<DocumentKey, CollectionItem?> _originals = [];
+    /// <summary>
+    /// The pinned version of each document before its first write; null if there was none. A cold one stays a stub, because one command
+    /// can delete more documents than fit into memory.
+    /// </summary>
+    private Dictionary<DocumentKey, Item?> _originals = [];
 
     /// <summary>The <see cref="IndexingWeight"/> of the writes by the sizes of their documents.</summary>
     public long WorstWeight { get; private set; }
@@ -45,7 +48,8 @@ internal sealed class LargeDocumentWrites
         WorstWeight = Math.Min(IndexDebt.Max, WorstWeight + worstWeight);
         var key = new DocumentKey(table, large.Hash, large.KeyArray!);
         ref var original = ref CollectionsMarshal.GetValueRefOrAddDefault(_originals, key, out var exists);
-        if (!exists && PrefixRouter.IsDocument(old)) original = (CollectionItem)table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
+        if (!exists && PrefixRouter.IsDocument(old))
+            original = table.Heap.StubOf(old) ?? table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
         return true;
     }
 
@@ -68,9 +72,10 @@ internal sealed class LargeDocumentWrites
             foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
             {
                 if (index.IsDropped) continue;
+                var before = (CollectionItem?)original?.Pin();
 
                 // A command that was rolled back as too large is submitted again. A worst-case debt would then exceed its budget.
-                if (Compare(index.Definition, original, current, workMax / 4, ref work) is { } change) weight += change;
+                if (Compare(index.Definition, before, current, workMax / 4, ref work) is { } change) weight += change;
                 else if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
                 else work = long.MaxValue;
                 if (work > workMax) return WorstWeight + (workMax / IndexReader.IndexingCost);

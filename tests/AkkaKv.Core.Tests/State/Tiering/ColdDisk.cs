@@ -31,7 +31,7 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
         var loaded = new LoadedValues(Values);
         var isComplete = new NamedValues(state.Operations).Collect(entry, state, loaded, long.MaxValue) && !state.Derived.ReadsValues;
         if (loaded.IsIncomplete) loaded.Load(isForLog: true, static () => { });
-        (Values.ForEntry, _isOnReplicaThread) = (loaded, isComplete);
+        (Values.ForEntry, _isOnReplicaThread) = (loaded, isComplete && !IsBroken);
         state.Apply(entry, sink);
         (Values.ForEntry, _isOnReplicaThread) = (null, false);
         ResidentAfterEntry = state.ResidentBytes;

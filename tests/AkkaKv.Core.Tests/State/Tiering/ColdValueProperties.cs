@@ -28,6 +28,33 @@ public sealed class ColdValueProperties
         }
     }
 
+    /// <summary>No command or script may turn the failure into a reply, because other replicas can read the value.</summary>
+    [Fact]
+    public void An_entry_that_meets_a_damaged_value_fails_as_a_whole()
+    {
+        var (steady, commands, failures) = (TestLog.AtLevel(FeatureLevel.Current), new RandomCommands(new Random(1)), 0);
+        for (var step = 0; step < LongRun.Count(200, 4_000); step++)
+        {
+            var (damaged, command) = (steady.Copy(), step % 200 == 0 ? ["FLUSHALL"] : commands.Next());
+            if (step % 3 == 0) command = ["EVAL", "return {pcall(redis.pcall, unpack(ARGV))}", "0", .. command];
+            damaged.Disk = new ColdDisk { IsBroken = true };
+            var expected = Run(steady);
+            try
+            {
+                Assert.Equal(expected, Run(damaged));
+                Assert.Equal(steady.State.Checksum, damaged.State.Checksum);
+            }
+            catch (ColdValueException)
+            {
+                failures++;
+            }
+
+            string Run(TestLog log) => log.RunEvenIfLarge(writer => RandomCommands.Write(writer, command, database: 0));
+        }
+
+        Assert.InRange(failures, 30, int.MaxValue);
+    }
+
     /// <summary>The small ones are reached by the <see cref="LargeValues"/>.</summary>
     private static MemoryLimits DrawLimits(Random random)
     {

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.State;
@@ -89,6 +90,18 @@ public sealed class TieredLimitTests
         Limit(1L << 40, EvictionPolicy.NoEviction);
 
         Assert.Matches("^-.*memory", _log.RunEvenIfLarge(writer => writer.Add(command.Split(' '))));
+    }
+
+    [Fact]
+    public void The_estimate_of_indexing_work_keeps_no_value_of_a_deleted_cold_document()
+    {
+        _log.Disk = _disk;
+        _log.Do("HSET", "document", "text", new string('v', 100_000));
+        var stub = _log.State.Peek("document"u8, 0, ItemAccess.View);
+
+        Assert.True(new LargeDocumentWrites().TryAdd(_log.State.TableOf(0)!, stub, item: null, worstWeight: 1));
+
+        Assert.Equal(0, _disk.Values.Reads);
     }
 
     private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
