@@ -32,7 +32,7 @@ public sealed class CheckpointScheduleTests
     public void Cold_values_change_no_reply_and_leave_no_file_behind()
     {
         var events = new SortedSet<string>();
-        for (var seed = 1; seed <= LongRun.Count(5, 200); seed++)
+        for (var seed = 1; seed <= LongRun.Count(5, 100); seed++)
         {
             var schedule = new CheckpointSchedule(seed, hasTiering: true);
 

@@ -17,13 +17,15 @@ internal static class DeploymentCommandLine
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
+    private static readonly string[] Flags = ["--trace", "--module-types", "--search", "--tiering"];
+
     public static int Run(string[] args, TextWriter output)
     {
         if (args is ["--mutants"]) return FindCatchingSeeds(output);
         if (args is ["--messages"]) return PrintMessageCounts(output);
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
         var (trace, moduleTypes, search, tiering, mutant) = (false, false, false, false, DeploymentMutant.None);
-        for (var rest = args; rest.Length > 0; rest = rest[(rest[0] is "--trace" or "--module-types" or "--search" or "--tiering" ? 1 : 2)..])
+        for (var rest = args; rest.Length > 0; rest = rest[(Flags.Contains(rest[0]) ? 1 : 2)..])
         {
             switch (rest)
             {

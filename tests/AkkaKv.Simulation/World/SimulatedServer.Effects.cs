@@ -179,8 +179,9 @@ internal sealed partial class SimulatedServer
         if (_storage!.Budget.IsUpdateDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 
-        // The server that drops everything always wants one, which would make its schedules slow.
-        if (replica.WantsCheckpoint && _cluster.Plan.MemoryBytesMax + _cluster.Plan.SmallHeapBytes > 0) BeginSnapshot(replica);
+        // The server that drops everything always wants one. That is slow, and only needed under a memory limit.
+        var isLimited = _cluster.Plan is not { MemoryBytesMax: 0, SmallHeapBytes: 0, ChangesSettings: false };
+        if (replica.WantsCheckpoint && isLimited) BeginSnapshot(replica);
 
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
