@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Recovery;
 using AkkaKv.Storage.Snapshots;
@@ -21,9 +22,12 @@ internal sealed class OfflineStorage : IDisposable
         Identity = StorageIdentity.Read(files);
         _snapshots = new SnapshotDirectory(files, createThrottle: null, new DiskReserve(files));
         _log = LogRecovery.Run(files, Identity.StoreId, isReadOnly: true);
+        Values = new OfflineValues(files);
     }
 
     public StorageIdentity Identity { get; }
+
+    public OfflineValues Values { get; }
 
     public StoreMode Mode => _log.Content.Mode;
 
@@ -58,12 +62,15 @@ internal sealed class OfflineStorage : IDisposable
     /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader? OpenSnapshot() => Snapshot == LogPosition.Start ? null : _snapshots.Open(Snapshot);
 
-    /// <summary>Loads the state in the snapshot, which is empty if there is none.</summary>
+    /// <summary>Verifies the snapshot and loads its state, which is empty if there is none. Separate values stay on disk.</summary>
     /// <exception cref="DamagedDataException">The snapshot is missing or corrupt.</exception>
     public KeyValueState LoadSnapshot()
     {
         using var snapshot = OpenSnapshot();
-        return snapshot?.ReadState() ?? new KeyValueState(Identity.ClusterId);
+        if (snapshot is null) return new KeyValueState(Identity.ClusterId);
+        if (snapshot.DataFiles.Count > 0) snapshot.Verify();
+        snapshot.Values = Values.Store;
+        return snapshot.ReadState();
     }
 
     /// <summary>Reads all entries after an index; none if the log does not contain the first of them.</summary>
@@ -82,6 +89,7 @@ internal sealed class OfflineStorage : IDisposable
     public void Dispose()
     {
         foreach (var segment in _log.Segments) segment.File.Dispose();
+        Values.Dispose();
         _lock.Dispose();
     }
 }

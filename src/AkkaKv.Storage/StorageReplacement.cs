@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage;
@@ -24,6 +25,7 @@ internal static class StorageReplacement
     /// <param name="folder">The subdirectory for the old files.</param>
     /// <exception cref="StorageRefusedException">The disk is too full. The old storage is unchanged.</exception>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
+    /// <exception cref="ColdValueException">A value cannot be read. The old storage is unchanged.</exception>
     public static void Run(IFileSystem files, Func<PointInTimeView> open, string folder)
     {
         if (!TryPrepare(files, open, folder))
@@ -81,6 +83,11 @@ internal static class StorageReplacement
             replacement.Clear();
             return false;
         }
+        catch (ColdValueException)
+        {
+            replacement.Clear();
+            throw;
+        }
     }
 
     private static void Write(ReplacementFiles replacement, PointInTimeView view)
@@ -96,7 +103,12 @@ internal static class StorageReplacement
         };
         using (var storage = ReplicaStorage.Open(replacement, options))
         {
-            using (var file = storage.Snapshots.Create(view.Cluster, view.Position)) file.Complete(view);
+            using (var file = storage.Snapshots.Create(view.Cluster, view.Position))
+            {
+                var dataFiles = view.Features.HasCheckpoints ? ViewFiles.Write(view, file.DataFiles, options.DataFileBytes) : null;
+                file.Complete(view, files: dataFiles);
+            }
+
             DurableRecord[] records =
             [
                 new() { Kind = DurableRecordKind.Identity, Ticket = 1, ClusterId = view.Cluster, Mode = StoreMode.Voter },

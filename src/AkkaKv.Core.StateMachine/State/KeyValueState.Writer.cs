@@ -363,7 +363,7 @@ public sealed partial class KeyValueState
     /// <summary>
     /// Opens a view with which a new cluster begins. It omits what only the old cluster's servers and connections could continue: sessions,
     /// uploads, staging, outcomes, the removal history and the memory limits. Snapshots store no key hashes, so the items load under any
-    /// cluster id.
+    /// cluster id. Limits with tiering are kept, because they tell a server without it that the data may not fit.
     /// </summary>
     /// <param name="cluster">The new cluster's id.</param>
     /// <param name="position">A position after <see cref="Applied"/>.</param>
@@ -381,7 +381,8 @@ public sealed partial class KeyValueState
             Registry = registry,
             Features = features,
             Shard = Shard,
-            Parts = Parts.Capture().FindAll(part => part.Block is not (SnapshotBlock.Removals or SnapshotBlock.MemoryLimits)
+            Parts = Parts.Capture().FindAll(part => part.Block != SnapshotBlock.Removals
+                && (part.Block != SnapshotBlock.MemoryLimits || IsTiered)
                 && (part.Block != Staging.Block || import is not null)),
             StagedBytes = import?.Pending.ToArray() ?? [],
             LastSessionId = _sessions.LastId,

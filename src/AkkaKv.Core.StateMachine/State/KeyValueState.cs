@@ -213,6 +213,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>Tests <see cref="MemoryLimits"/> without copying them.</summary>
     internal bool HasMemoryLimits => Parts.MemoryLimits.Published is not null;
 
+    /// <summary>True if the logged limits let the data exceed memory, because all servers have tiering.</summary>
+    internal bool IsTiered => Parts.MemoryLimits.Published?.Value.Servers.IsTiered == true;
+
     /// <summary>What the data takes on disk.</summary>
     internal StateSize Size => _databases.Size + StateSize.Dirty(_sessions.MemoryBytes) + StagedSize;
 

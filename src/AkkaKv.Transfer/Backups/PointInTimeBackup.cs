@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 
 namespace AkkaKv.Transfer;
 
@@ -23,12 +24,25 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
     /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
     public static void Run(string directory, BackupLocation? backup, string? until, BackupLocation target, TextWriter output)
     {
-        var end = RecoveryPoint.Parse(until);
+        _ = RecoveryPoint.Parse(until); // A mistyped option is reported before the log is read.
         if (!Directory.Exists(directory))
             throw new StorageRefusedException($"{directory} is not a directory");
         using var storage = OfflineStorage.Open(LocalFiles.In(directory));
-        var recovery = new PointInTimeBackup(storage);
-        var state = recovery.LoadBase(directory, backup);
+        try
+        {
+            new PointInTimeBackup(storage).Write(directory, backup, until, target, output);
+        }
+        catch (ColdValueException failure)
+        {
+            throw OfflineValues.Translate(failure);
+        }
+    }
+
+    /// <summary>Does the work of <see cref="Run"/> on the open storage.</summary>
+    public void Write(string directory, BackupLocation? backup, string? until, BackupLocation target, TextWriter output)
+    {
+        var end = RecoveryPoint.Parse(until);
+        var state = LoadBase(directory, backup);
         if (end.IsForeignTo(state))
             throw new IOException($"--until: {until} is the id of a change in another cluster than that of {directory}.");
         if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
@@ -39,7 +53,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
-        var (view, next) = recovery.Replay(state, end);
+        var (view, next) = Replay(state, end);
         using (view)
         {
             if (view.Position.Index == LogIndex.Zero)
@@ -80,7 +94,13 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
             _ => Load(own)[own],
         };
 
-        List<KeyValueState> Load(int wanted) => [.. BackupFile.Read(backup, part => new SnapshotReader(loadsItems: part == wanted)).Parts];
+        List<KeyValueState> Load(int wanted) => [.. BackupFile.Read(backup, part => CreateReader(loadsItems: part == wanted)).Parts];
+    }
+
+    private SnapshotReader CreateReader(bool loadsItems)
+    {
+        SnapshotReader? reader = null;
+        return reader = new SnapshotReader(loadsItems, loadsItems ? (_, _) => storage.Values.LimitMemory(reader!.State) : null);
     }
 
     /// <summary>Applies the log up to the recovery point.</summary>
@@ -98,6 +118,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
             if (before is not null && end.IsInsideLastEntryOf(state))
                 return (before, entry);
             before?.Dispose();
+            storage.Values.LimitMemory(state);
         }
 
         return state.AppliedIndex >= storage.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(

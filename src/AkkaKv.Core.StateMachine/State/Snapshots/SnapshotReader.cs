@@ -60,6 +60,9 @@ internal sealed class SnapshotReader
         set => _assembler.Values = value;
     }
 
+    /// <summary>The state with the items that have been loaded so far. It exists from the first item on.</summary>
+    internal KeyValueState State => _assembler.State;
+
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
     internal long Timestamp => _assembler.State.Timestamp;
 

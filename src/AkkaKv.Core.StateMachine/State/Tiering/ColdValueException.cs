@@ -7,6 +7,8 @@ namespace AkkaKv.Core.State;
 internal sealed class ColdValueException(ColdItem item, string reason, bool isDamage)
     : Exception($"the value of the key '{Errors.Quote(item.Key)}' cannot be read from this server's disk: {reason}")
 {
+    public ColdItem Item { get; } = item;
+
     public bool IsDamage => isDamage;
 
     /// <summary>The reply to a read.</summary>

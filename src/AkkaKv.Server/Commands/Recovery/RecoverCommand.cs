@@ -4,7 +4,9 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Transfer;
 
@@ -35,9 +37,13 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         {
             return Recover(configured, address, isConfirmed);
         }
-        catch (DamagedDataException damaged) when (!Salvages)
+        catch (Exception damaged) when (!Salvages && damaged is DamagedDataException or ColdValueException { IsDamage: true })
         {
             throw new DamagedDataException($"{damaged.Message}. Pass --salvage to keep what is intact", damaged);
+        }
+        catch (ColdValueException failure)
+        {
+            throw OfflineValues.Translate(failure);
         }
         catch (OutOfMemoryException full)
         {
@@ -60,7 +66,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
         using var storage = Salvages ? null : OfflineStorage.Open(files);
         using var directoryLock = Salvages ? files.Lock(FileNames.Lock) : null;
-        var data = storage is null ? SurvivingData.Salvage(directory, output) : SurvivingData.Read(storage, directory, output);
+        using var data = storage is null ? SurvivingData.Salvage(directory, output) : SurvivingData.Read(storage, directory, output);
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
@@ -126,6 +132,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         output.WriteLine("- Every write that the cluster acknowledged after that entry will be lost.");
         if (Salvages)
             output.WriteLine("- That includes changes of users and passwords. A backup or another server may have later data.");
+        ReportLostKeys(data);
         if (state.AppliedIndex - data.Committed is > 0 and var uncertain)
             output.WriteLine($"- Up to {uncertain} of the last entries may never have been committed. Their writes will take effect.");
         if (old?.Excludes(self) == true)
@@ -146,6 +153,14 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         }
 
         output.WriteLine("If a majority of the old cluster still runs or returns, it remains a separate cluster with different data.");
+    }
+
+    private void ReportLostKeys(SurvivingData data)
+    {
+        foreach (var (database, _, key) in data.Lost)
+            output.WriteLine($"- The key {Arg.Quote(key)} of database {database % Databases.FirstStaged} is damaged, and will be dropped.");
+        if (data.AbsentFrom is { } index)
+            output.WriteLine($"- From entry {index} on, the log was replayed without those keys. Check what commands derived from them.");
     }
 
     private string DescribeShard(ShardState shard) => Detaches

@@ -1,0 +1,98 @@
+using System.Text;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands;
+using AkkaKv.Storage;
+using AkkaKv.Transfer;
+
+namespace AkkaKv.Server.Tests.Processes;
+
+/// <summary>What operators do with a server that has more data than memory.</summary>
+public sealed class TieredDirectoryTests : ProcessTestBase
+{
+    private const int Keys = 600;
+    private const string Settings = "tiering = on, max-memory = 2MiB, max-data = 64MiB, log-retention = 16MiB";
+
+    private ProcessCluster Cluster => field ??= NewCluster(1, Settings);
+
+    private ServerUnderTest Server => Cluster[1];
+
+    private string[] Recover => ["recover", "--data", Server.DataDirectory, "--config", Cluster.ConfigFile, "--yes"];
+
+    [Fact]
+    public async Task Backups_and_recovery_leave_the_values_on_disk()
+    {
+        await FillAsync();
+        await RunAsync(["backup", Folder.At("earlier"), "--servers", Server.Address]);
+        Write(["APPEND", "key0", "x"], ["HSET", "doc", "more", "x"], ["MOVE", "key1", "3"], ["SCRIPT", "LOAD", "return 7"]);
+        await RunAsync(["backup", Folder.At("online"), "--servers", Server.Address]);
+        Server.Kill();
+
+        AssertOfflineBackup("checkpoint", from: null);
+        AssertOfflineBackup("replayed", BackupAt("earlier"));
+        await RunAsync(Recover);
+        AssertOfflineBackup("recovered", from: null);
+
+        void AssertOfflineBackup(string name, BackupLocation? from)
+        {
+            using var storage = OfflineStorage.Open(LocalFiles.In(Server.DataDirectory));
+            storage.Values.ResidentBytesMax = 100_000;
+            new PointInTimeBackup(storage).Write(Server.DataDirectory, from, until: "9999-01-01T00:00:00", BackupAt(name), Output);
+            Assert.InRange(storage.Values.Store.Reads, Keys - 50, Keys + 50);
+            Assert.Equal(HashesOf("online"), HashesOf(name));
+        }
+    }
+
+    [Fact]
+    public async Task Salvage_drops_and_names_only_the_keys_whose_values_are_damaged()
+    {
+        await FillAsync();
+        Write(["SET", "key2", "new"], ["APPEND", "key0", "x"], ["HSET", "doc", "more", "x"], ["SET", "later", "1"]);
+        Server.Kill();
+        Damage(0, 1, 2, Keys);
+
+        await RunAsync(Recover, ExitCode.DamagedData, "--salvage");
+        Assert.Empty(Directory.GetDirectories(Server.DataDirectory, "before-*"));
+        var output = await RunAsync([.. Recover, "--salvage"], ExitCode.Success, "'key0'", "'key1'", "'doc'", "without those keys");
+
+        Assert.DoesNotContain("'key2'", output);
+        await Cluster.StartAllAsync();
+        using var client = Server.Connect();
+        Assert.Equal([":0", ":3", ":1", $":{Keys - 1}"], client.Ask("EXISTS key0 key1 doc", "STRLEN key2", "EXISTS later", "DBSIZE"));
+        Assert.Equal(ValueOf(3), Server.Ask("GET key3"));
+    }
+
+    private static string ValueOf(int key) => $"<{key}>".PadRight(key % 100 == 3 ? 70_000 : 5_000, '.');
+
+    private async Task FillAsync()
+    {
+        await Cluster.StartAllAsync();
+        Write([.. Enumerable.Range(0, Keys).Select(static key => (string[])["SET", $"key{key}", ValueOf(key)])]);
+        Write(["FT.CREATE", "index", "PREFIX", "1", "doc", "SCHEMA", "text", "TEXT"], ["HSET", "doc", "text", ValueOf(Keys)]);
+        Write(["BGREWRITEAOF"]);
+        await Server.Process.WaitForOutputAsync("The requested snapshot is written");
+    }
+
+    private void Write(params string[][] commands)
+    {
+        using var client = Server.Connect();
+        client.RequireAll([.. commands]);
+    }
+
+    private void Damage(params int[] keys)
+    {
+        foreach (var path in Directory.GetFiles(Server.DataDirectory, "data-*"))
+        {
+            var bytes = File.ReadAllBytes(path);
+            foreach (var key in keys)
+                if (bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(ValueOf(key))) is >= 0 and var offset) bytes[offset] ^= 1;
+            File.WriteAllBytes(path, bytes);
+        }
+    }
+
+    private List<(int, ulong)> HashesOf(string backup)
+    {
+        var hashes = new List<(int, ulong)>();
+        BackupFile.Read(BackupAt(backup), _ => new(loadsItems: false, (number, item) => hashes.Add((number, StateDigest.HashOf(item)))));
+        return [.. hashes.Order()];
+    }
+}
