@@ -59,11 +59,23 @@ internal sealed class OutOfMemoryReport
     /// <returns>A heap in which the snapshot probably fits.</returns>
     private long DescribeLoading()
     {
+        if (Loading.Keys > 0) return DescribeLoadingKeys();
         var (loaded, length) = (Loading.LoadedBytes, Loading.Length);
         var dataBytes = Math.Max(length, loaded == 0 ? 0 : (long)((double)_heapBytes * length / loaded));
         Text("The snapshot at entry "u8).Number(Loading.Index.Value).Text(" was being loaded, and "u8).Size(loaded).Text(" of its "u8)
             .Size(length).Text(" were read. Its data needs about "u8).Size(dataBytes).Text(". "u8);
         return dataBytes + HeapTable.BesideDataBytesMin;
+    }
+
+    /// <returns>A heap in which the keys probably fit, beside the quarter of <c>max-memory</c> that tiering keeps for values.</returns>
+    private long DescribeLoadingKeys()
+    {
+        var (loaded, keys) = (Loading.LoadedKeys, Loading.Keys);
+        var keyBytes = loaded == 0 ? _heapBytes : (long)((double)_heapBytes * keys / loaded);
+        Text("The checkpoint at entry "u8).Number(Loading.Index.Value).Text(" was being loaded, and "u8).Number(loaded).Text(" of its "u8)
+            .Number(keys).Text(" keys were read. The keys alone, with the values that tiering keeps in memory, need about "u8)
+            .Size(keyBytes).Text(". "u8);
+        return (keyBytes / 3 * 4) + HeapTable.BesideDataBytesMin;
     }
 
     /// <returns>A heap in which the current entry can be applied.</returns>

@@ -4,6 +4,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Recovery;
 using AkkaKv.Storage.Snapshots;
 using AkkaKv.Storage.Wal;
 
@@ -96,7 +97,14 @@ internal sealed class StorageLoader : IAsyncDisposable
     private (ReplicaStorage Storage, RecoveredReplica Content) Open(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
     {
         var closing = _closing.Token;
-        KeyValueState Load(SnapshotFileReader file) => file.ReadState(includeItems: true, _progress, closing);
+        KeyValueState Load(SnapshotFileReader file)
+        {
+            KeyValueState Read() => file.ReadState(includeItems: true, _progress, closing);
+            if (options.UntieredLimits is { } limits)
+                UntieredStart.Check(files, file, limits, Read);
+            return Read();
+        }
+
         var storage = ReplicaStorage.Open(files, options, Load);
         try
         {

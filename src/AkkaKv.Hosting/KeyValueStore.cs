@@ -168,6 +168,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 DataFileBytes = Math.Min(Options.LogSegmentSize / 2, StorageOptions.DataFileBytesMax),
                 CommandMemoryBytes = Options.CommandMemoryBytesMax,
                 CreateValueStore = Options.Tiering ? CreateValueStore : null,
+                UntieredLimits = Options.Tiering ? null : ServerLimits.Of(Options.MaxMemory, Options.LowestMaxMemory, Heap.Limit),
                 PrepareInBackground = !Options.IsTemporary,
                 HasDiskReserve = !Options.IsTemporary,
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,

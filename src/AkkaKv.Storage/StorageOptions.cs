@@ -41,6 +41,9 @@ internal sealed record StorageOptions
     /// <summary>Null unless the server has tiering.</summary>
     public Func<IDataFiles, ValueStore>? CreateValueStore { get; init; }
 
+    /// <summary>The limits of a server without tiering, for <see cref="Recovery.UntieredStart"/>; otherwise null.</summary>
+    public ServerLimits? UntieredLimits { get; init; }
+
     /// <summary>The most memory that a large command may use, which bounds the records that it changes.</summary>
     public long CommandMemoryBytes { get; init; }
 

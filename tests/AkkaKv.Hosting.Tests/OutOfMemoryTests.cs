@@ -53,6 +53,19 @@ public sealed class OutOfMemoryTests
         Assert.InRange(length, 300, 600);
     }
 
+    [Fact]
+    public void Report_with_tiering_says_what_the_keys_need_whatever_the_size_of_the_values()
+    {
+        var report = new OutOfMemoryReport { Loading = { Length = 1L << 50, Keys = 3000, LoadedKeys = 1000 } };
+        var needed = Math.Ceiling(3.0 * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1 << 20));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var text = report.Write(null);
+
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Matches($"1000 of its 3000 keys .* keys alone.* need about {needed} MiB", System.Text.Encoding.ASCII.GetString(text));
+    }
+
     private static bool Exhaust() => new byte[int.MaxValue].Length > 0; // No array can be this long.
 
     private sealed class GreedyListener : IChangeListener

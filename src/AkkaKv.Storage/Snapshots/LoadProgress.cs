@@ -12,4 +12,9 @@ internal sealed class LoadProgress
     public long Length { get; set; }
 
     public long LoadedBytes { get; set; }
+
+    /// <summary>The number of keys if they are loaded without their separate values; otherwise 0.</summary>
+    public long Keys { get; set; }
+
+    public long LoadedKeys { get; set; }
 }

@@ -100,6 +100,7 @@ internal sealed class SnapshotFileReader : IDisposable
     {
         progress ??= new LoadProgress();
         (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length + DataFiles.Sum(static file => file.Length));
+        (progress.LoadedKeys, progress.Keys) = (0, Values is null ? 0 : DataFiles.Sum(static file => (long)file.LiveCount));
         reader.DataFiles = ReadDataFile;
         reader.Values = Values;
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
@@ -126,7 +127,9 @@ internal sealed class SnapshotFileReader : IDisposable
         void ReadDataFile(DataFile file, DataFileDecoder decoder)
         {
             using var data = Open(file);
+            var end = progress.LoadedBytes + file.Length; // Values that are skipped count as loaded.
             data.ReadAll(decoder, OnLoaded);
+            (progress.LoadedBytes, progress.LoadedKeys) = (end, progress.LoadedKeys + file.LiveCount);
         }
     }
 

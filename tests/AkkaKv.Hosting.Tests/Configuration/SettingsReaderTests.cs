@@ -199,6 +199,7 @@ public sealed class SettingsReaderTests
     [Theory]
     [InlineData("lease = soon", "akkakv.lease: invalid duration 'soon' (example: 400ms)")]
     [InlineData("max-memory = lots", "akkakv.max-memory: invalid size 'lots' (example: 64KiB)")]
+    [InlineData("max-data = 1GiB", "akkakv.max-data: requires tiering = on. Without tiering, set max-memory")]
     [InlineData("client-threads = 65", "akkakv.client-threads: must be between 0 and 64, but is 65")]
     public void Error_names_the_key_the_value_and_what_is_valid(string setting, string error) =>
         Assert.Equal($"test: {error}", ErrorOf(Sample.With(setting)));

@@ -61,6 +61,24 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         Assert.Equal(ValueOf(3), Server.Ask("GET key3"));
     }
 
+    [Fact]
+    public async Task Tiering_can_be_switched_off_only_if_the_data_fits()
+    {
+        await FillAsync();
+        Server.Kill();
+        await RunAsync(Recover); // Its checkpoint must be protected like the server's own.
+
+        Cluster.Configure("max-memory = 2MiB, max-memory-policy = allkeys-lru");
+        Server.Start();
+        Assert.Equal(ExitCode.BadConfiguration, await Server.WaitForExitAsync());
+        Assert.Matches("needs 4 MiB .* allow 2 MiB. Start it with tiering = on", Server.Process.Output);
+
+        Cluster.Configure("max-memory = 4MiB, max-memory-policy = allkeys-lru");
+        await Cluster.StartAllAsync();
+        Assert.Equal($":{Keys + 1}", Server.Ask("DBSIZE"));
+        Assert.DoesNotContain("tiering_", Server.Ask("INFO memory"));
+    }
+
     private static string ValueOf(int key) => $"<{key}>".PadRight(key % 100 == 3 ? 70_000 : 5_000, '.');
 
     private async Task FillAsync()

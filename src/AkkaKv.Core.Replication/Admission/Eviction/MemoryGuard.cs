@@ -15,9 +15,8 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     /// <summary>How long the limits of a server that does not respond still apply, so that it can restart with its heap.</summary>
     private static readonly TimeSpan AbsenceMax = TimeSpan.FromMinutes(1);
 
-    private readonly ServerLimits _own = new(
-        settings.MemoryBytesMax, settings.LowestMemoryBytesMax == 0 ? 0 : settings.MemoryBytesMax, settings.LowestMemoryBytesMax,
-        settings.Heap.Limit, settings.DataBytesMax);
+    private readonly ServerLimits _own =
+        ServerLimits.Of(settings.MemoryBytesMax, settings.LowestMemoryBytesMax, settings.Heap.Limit, settings.DataBytesMax);
 
     private Message.LimitMemory? _announced;
     private Instant _announcedUntil;

@@ -26,6 +26,11 @@ internal readonly record struct ServerLimits(long Max, long WeightedMax, long We
         Heap: { DataBytes: > 0 and <= FigureMax, CommandBytes: > 0 and <= FigureMax }, DataMax: >= 0 and <= FigureMax,
     };
 
+    /// <summary>Returns the limits of one server.</summary>
+    /// <param name="lowestMax">If not 0, large collections lower the limit down to this value.</param>
+    public static ServerLimits Of(long max, long lowestMax, HeapLimit heap, long dataMax = 0) =>
+        new(max, lowestMax == 0 ? 0 : max, lowestMax, heap, dataMax);
+
     public static ServerLimits Smaller(in ServerLimits one, in ServerLimits other) => new(
         MemoryFigures.SmallerMax(one.Max, other.Max),
         MemoryFigures.SmallerMax(one.WeightedMax, other.WeightedMax),
