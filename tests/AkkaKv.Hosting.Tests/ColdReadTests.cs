@@ -5,11 +5,14 @@ namespace AkkaKv.Hosting.Tests;
 /// <summary>Sends every kind of read to a server whose values are all cold, and to one without tiering (rule R38).</summary>
 public sealed class ColdReadTests
 {
+    private const string FollowsLink = "\"return redis.call('get', redis.call('get', 'link'))\"";
+
     private static readonly string[] Data =
     [
         "MSET one 1 two 2 link one weight_a 2 weight_b 1", "SETRANGE long 300000 x", "RPUSH list a b", "SADD set a b", "SADD other b c",
         "ZADD sorted 1 a 2 b", "XADD stream 1-1 f v", "JSON.SET json $ [1,2]", "BF.ADD filter a", "HSET doc:1 title red",
         $"HSET doc:2 title blue rest {new string('x', 5_000)}", "FT.CREATE index PREFIX 1 doc: SCHEMA title TEXT",
+        $"SCRIPT LOAD {FollowsLink}",
     ];
 
     /// <summary>Each line is a pipeline.</summary>
@@ -19,7 +22,7 @@ public sealed class ColdReadTests
         $"MGET {string.Concat(Enumerable.Repeat("one two ", 50))}", "SINTER set other", "ZRANGE sorted 0 -1 WITHSCORES", "HGETALL doc:2",
         "JSON.GET json", "BF.EXISTS filter a", "DUMP sorted", "MEMORY USAGE doc:2", "SORT_RO list ALPHA", "XREAD STREAMS stream 0",
         "XREAD BLOCK 1 STREAMS stream $", "XREAD BLOCK 0 STREAMS stream +", "WATCH one|MULTI|GET one|SCARD set|EXEC",
-        "MULTI|GET one|CLIENT GETNAME|EXEC", "EVAL_RO \"return redis.call('get', redis.call('get', 'link'))\" 0", "BLPOP one 0",
+        "MULTI|GET one|CLIENT GETNAME|EXEC", $"EVAL_RO {FollowsLink} 0", "BLPOP one 0",
         "BLMOVE list list LEFT RIGHT 0", "APPEND two 2", "MULTI|INCR one|HSET doc:1 title green|EXEC",
     ];
 

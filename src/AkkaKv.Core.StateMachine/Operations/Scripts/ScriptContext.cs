@@ -72,6 +72,9 @@ internal sealed class ScriptContext
         Observer = x.Observer;
     }
 
+    /// <summary>Lets go of the cold values of a read, which an idle engine would keep alive.</summary>
+    public void End() => _inputs = default;
+
     /// <summary>The calls of a read-only script get no limits of their own, because the script's budget covers them.</summary>
     private void BeginRead(in ReadContext read)
     {

@@ -127,6 +127,7 @@ internal sealed class ScriptEngine
     private void Release(in Execution x, in LuaOutcome outcome)
     {
         _calls.Begin(onlyReads: true);
+        _calls.Context.End();
         if (outcome.Bytes + x.InputBytes + ((long)ArgumentBytes * x.Count) <= RetainedBytesMax) return;
         _machine.Begin(LuaLimits.None);
         _calls.Context.Keys.Clear();
