@@ -35,8 +35,8 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>The size of the current snapshot.</summary>
     public SnapshotSize Current => snapshots.Measure(log.Base.Index).Current;
 
-    /// <summary>True while writes may be waiting for the space that the next snapshot frees.</summary>
-    public bool IsSnapshotAwaited => _isSegmentRefused || !HasRoomToApply(State.Size);
+    /// <summary>True while writes may be waiting, or be refused, until the next snapshot frees space.</summary>
+    public bool IsSnapshotAwaited => _isSegmentRefused || Room == DiskRoom.Short || !HasRoomToApply(State.Size);
 
     /// <summary>True if a replaced snapshot was still being sent at the last <see cref="Update"/>, and kept its space.</summary>
     public bool AwaitsReaders => _holding.AwaitsReaders;

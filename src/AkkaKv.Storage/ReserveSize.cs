@@ -85,6 +85,6 @@ internal readonly record struct ReserveSize(StorageOptions Options, StateSize St
     /// <summary>Returns the size after the running checkpoint has failed, which makes its keys dirty again.</summary>
     public ReserveSize AfterFailure() => this with { State = State with { DirtyBytes = State.DirtyBytes + RunningBytes }, Running = null };
 
-    /// <summary>Adds the framing of the files, which is less than a thousandth.</summary>
+    /// <summary>Adds the framing of blocks. Separate values can add up to 3 % between short ones, which the margins must cover.</summary>
     private static long WithFraming(long bytes) => bytes + (bytes / 1_000);
 }

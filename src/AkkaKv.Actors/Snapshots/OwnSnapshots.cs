@@ -20,6 +20,10 @@ internal sealed class OwnSnapshots(
     /// <summary>An incomplete scrub is repeated after the interval divided by this number.</summary>
     private const int RetryDivisor = 24;
 
+    /// <summary>Shrinking costs many writes, so it is repeated before its interval only if the data has fallen to this share.</summary>
+    private const double ShrunkShare = 0.95;
+    private static readonly TimeSpan ShrinkInterval = TimeSpan.FromMinutes(10);
+
     /// <summary>The time between two warnings that a snapshot does not fit.</summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
@@ -36,7 +40,9 @@ internal sealed class OwnSnapshots(
     private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
 
     private Instant _mayWarnAt = options.Clock.Now;
-    private Instant _mayShrinkAt = options.Clock.Now;
+
+    /// <summary>When shrinking last began, and the size of the data then.</summary>
+    private (Instant At, long Bytes) _shrunk = (Instant.LongAgo, 0);
 
     /// <summary>Called between entries, while the state has its items.</summary>
     public void Consider(Replica replica)
@@ -96,9 +102,11 @@ internal sealed class OwnSnapshots(
         _lastTransfers[transfer.Peer] = transfer;
 
         // Each new snapshot restarts a failing transfer, so without a pause the two would keep causing each other.
-        if (!isRepeated || options.Clock.Now < _mayShrinkAt)
+        var bytes = storage.Budget.State.Size.Bytes;
+        var pause = bytes < _shrunk.Bytes * ShrunkShare ? options.Replication.TransferTimeout : ShrinkInterval;
+        if (!isRepeated || options.Clock.Now < _shrunk.At + pause)
             return;
-        _mayShrinkAt = options.Clock.Now + options.Replication.TransferTimeout;
+        _shrunk = (options.Clock.Now, bytes);
         storage.Checkpoints.StartShrinking();
     }
 
