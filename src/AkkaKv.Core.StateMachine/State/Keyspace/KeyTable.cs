@@ -220,8 +220,19 @@ internal sealed class KeyTable
     public void OnMoved(ulong hash, BlockAddress original, BlockAddress copy, bool hasExpiry)
     {
         Files.OnMoved(Heap, hash, original, copy);
-        foreach (var view in _views) view.OnMoved(NumberOf(hash), hash, original, copy);
-        PartitionOf(hash)!.Replace(hash, original, copy);
+
+        // A reader that began to copy between a view's decision and the new cell would get an address that the view does not follow.
+        foreach (var view in _views) view.Gate.Enter();
+        try
+        {
+            foreach (var view in _views) view.OnMoved(NumberOf(hash), hash, original, copy);
+            PartitionOf(hash)!.Replace(hash, original, copy);
+        }
+        finally
+        {
+            foreach (var view in _views) view.Gate.Exit();
+        }
+
         if (hasExpiry) Expiries.OnMoved(copy);
     }
 

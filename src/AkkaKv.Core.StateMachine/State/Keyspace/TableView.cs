@@ -33,6 +33,8 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     /// <summary>The files of all stubs that the reader may get.</summary>
     private DataFileHold? _files = access == ItemAccess.Copy ? table.Heap.Stubs.Hold() : null;
 
+    public Lock Gate => _gate;
+
     public bool IsClosed => Volatile.Read(ref _table) is null;
 
     /// <inheritdoc cref="OldVersionReader.RetainedBytes"/>
@@ -88,22 +90,22 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         return true;
     }
 
-    /// <summary>Called by the writer before a key moves to another block without a change. That rarely needs a copy.</summary>
+    /// <summary>
+    /// Called by the writer before a key moves to another block without a change, which rarely needs a copy. The writer holds the
+    /// <see cref="Gate"/> until the key has its new address.
+    /// </summary>
     public void OnMoved(int partition, ulong hash, BlockAddress original, BlockAddress copy)
     {
-        if (partition < Volatile.Read(ref _nextPartition)) return;
-        lock (_gate)
+        Invariant.Holds(_gate.IsHeldByCurrentThread);
+        if (_table is null || partition < _nextPartition) return;
+        if (_isCopying || IsExcluded(original))
         {
-            if (_table is null || partition < _nextPartition) return;
-            if (!_isCopying && !IsExcluded(original))
-            {
-                if (IsExcluded(copy)) _excluded[copy.Class]![copy.Index] = false;
-                if (access == ItemAccess.Copy && _table.Heap.Read(copy, hash, _view) is ColdItem stub) stub.Address.File.AddTo(ref _files);
-                return;
-            }
+            Preserve(partition, hash, original, copy);
+            return;
         }
 
-        Preserve(partition, hash, original, copy);
+        if (IsExcluded(copy)) _excluded[copy.Class]![copy.Index] = false;
+        if (access == ItemAccess.Copy && _table.Heap.Read(copy, hash, _view) is ColdItem stub) stub.Address.File.AddTo(ref _files);
     }
 
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
