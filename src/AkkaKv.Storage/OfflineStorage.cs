@@ -62,13 +62,14 @@ internal sealed class OfflineStorage : IDisposable
     /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader? OpenSnapshot() => Snapshot == LogPosition.Start ? null : _snapshots.Open(Snapshot);
 
-    /// <summary>Verifies the snapshot and loads its state, which is empty if there is none. Separate values stay on disk.</summary>
+    /// <summary>Verifies the snapshot and loads its state, which is empty if there is none. With tiering, values stay on disk.</summary>
     /// <exception cref="DamagedDataException">The snapshot is missing or corrupt.</exception>
     public KeyValueState LoadSnapshot()
     {
         using var snapshot = OpenSnapshot();
         if (snapshot is null) return new KeyValueState(Identity.ClusterId);
-        if (snapshot.DataFiles.Count > 0) snapshot.Verify();
+        if (!snapshot.IsTiered) return snapshot.ReadState();
+        snapshot.Verify();
         snapshot.Values = Values.Store;
         return snapshot.ReadState();
     }

@@ -14,7 +14,7 @@ internal static class UntieredStart
     /// <exception cref="StorageRefusedException">The data does not fit.</exception>
     public static void Check(IFileSystem files, SnapshotFileReader snapshot, ServerLimits own, Func<KeyValueState> load)
     {
-        if (snapshot.DataFiles.Count == 0 || !snapshot.ReadState(includeItems: false).IsTiered) return;
+        if (!snapshot.IsTiered) return;
         using var values = new OfflineValues(files);
         snapshot.Values = values.Store;
         var state = load();

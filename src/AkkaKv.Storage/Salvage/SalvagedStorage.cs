@@ -42,22 +42,14 @@ internal sealed class SalvagedStorage
 
     /// <summary>
     /// Returns an empty state if no snapshot is readable. The log may still reach back to its first entry. The state may have
-    /// <see cref="LostKey"/>s, unless the data fits into memory and an earlier state leads to it through the log.
+    /// <see cref="LostKey"/>s if it was written with tiering.
     /// </summary>
     public KeyValueState LoadSnapshot(ValueStore values)
     {
         var cluster = _identity is { } identity && identity.ClusterId != ClusterId.None ? identity.ClusterId : FindCluster();
-        var states = _files.List().Where(static name => FileNames.IsSnapshot(name, out _)).OrderDescending(StringComparer.Ordinal)
-            .Select(name => UnlessDamaged(() => Load(name, cluster, values))).OfType<KeyValueState>().Append(new KeyValueState(cluster));
-        KeyValueState? newest = null;
-        foreach (var state in states)
-        {
-            newest ??= state;
-            var reachesNewest = state == newest || ReadAfter(state.Applied).Any(entry => entry.Position == newest.Applied);
-            if (newest.IsTiered || (reachesNewest && !LostKey.FindAll(state).Any())) return state;
-        }
-
-        return newest!;
+        return _files.List().Where(static name => FileNames.IsSnapshot(name, out _)).OrderDescending(StringComparer.Ordinal)
+            .Select(name => UnlessDamaged(() => Load(name, cluster, values))).OfType<KeyValueState>().FirstOrDefault()
+            ?? new KeyValueState(cluster);
     }
 
     /// <summary>Returns the intact entries that follow a snapshot. The log is read twice, because it may not fit into memory.</summary>
@@ -107,7 +99,7 @@ internal sealed class SalvagedStorage
     private KeyValueState? Load(string name, ClusterId cluster, ValueStore values)
     {
         using var snapshot = SnapshotFileReader.Open(_files, name);
-        snapshot.Values = values;
+        if (snapshot.IsTiered) snapshot.Values = values;
         return cluster == ClusterId.None || snapshot.ClusterId == cluster ? snapshot.ReadState() : null;
     }
 

@@ -49,6 +49,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public IReadOnlyList<DataFile> DataFiles => field ??= FindDataFiles();
 
+    /// <summary>True for a checkpoint whose data may exceed memory. It reads the manifest.</summary>
+    public bool IsTiered => DataFiles.Count > 0 && ReadState(includeItems: false).IsTiered;
+
     /// <inheritdoc cref="SnapshotReader.Values"/>
     internal ValueStore? Values { get; set; }
 
