@@ -184,7 +184,7 @@ internal sealed class LogApplier(
 
     private void GiveUp(ColdValueException failure)
     {
-        if (State.Stores.Roster?.Members.Length == 1) throw failure;
+        if ((State.Stores.Roster ?? settings.Roster).Members.Length == 1) throw failure;
         (Failure, State.IsMetadataOnly) = (failure, true);
     }
 

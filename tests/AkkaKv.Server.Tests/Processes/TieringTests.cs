@@ -55,6 +55,11 @@ public sealed class TieringTests : ProcessTestBase
         Assert.Equal([":2", ":1", "+OK"], client.Ask("EXISTS key0 key1", "DEL key0", $"SET key1 {ValueOf(1)}"));
         await server.Process.WaitForOutputAsync("No damaged value is left");
         AssertValues(server, firstKey: 1);
+
+        await RestartWithDamageAsync(server, 2);
+        server.Ask("APPEND key2 x");
+        Assert.Equal(3, await server.WaitForExitAsync());
+        Assert.NotEmpty(server.LogLinesWith("the key 'key2' cannot be read"));
     }
 
     private static string ValueOf(int key) => $"<{key}>".PadRight(2_000 + (key * 7 % 4_000), '.');

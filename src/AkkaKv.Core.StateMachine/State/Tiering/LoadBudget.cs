@@ -39,12 +39,11 @@ internal sealed class LoadBudget
             }
         }
 
-        // Commands and the undo log already count their copies of records.
         var writes = databases.Observers.Writes;
-        if (objectBytes > DataFileFormat.SeparateBytesMax && !x.Budget.TryHold(objectBytes - DataFileFormat.SeparateBytesMax)) return;
+        if (bytes > DataFileFormat.SeparateBytesMax && !x.Budget.TryHold(bytes - DataFileFormat.SeparateBytesMax)) return;
         operation.Run(ref x);
         if (databases.Observers.Writes == writes) return;
         _changedBytes += bytes;
-        databases.UndoLog.Reserve(objectBytes);
+        databases.UndoLog.Reserve(objectBytes); // It counts the changed records by itself.
     }
 }
