@@ -30,8 +30,8 @@ internal sealed class TableFiles
     /// <summary>The place of a key that has changed since the last capture began.</summary>
     public Place Dirty { get; private set; } = new(1);
 
-    public StateSize Size =>
-        new(_all.Bytes, _dirty.Bytes, _all.Size.LargeBytes, _dirty.Size.LargeBytes, _all.Size.LongStringBytes - _dirty.Size.LongStringBytes);
+    public StateSize Size => new(
+        _all.Bytes, _dirty.Bytes, _all.Size.LargeBytes, _dirty.Size.LargeBytes, _all.Size.LongStringBytes - _dirty.Size.LongStringBytes);
 
     /// <inheritdoc cref="KeySize.SeparableBytes"/>
     public long SeparableBytes => _all.Size.SeparableBytes;
