@@ -9,7 +9,7 @@ namespace AkkaKv.Actors.Tests.Wire;
 public sealed class PeerMessageCodecTests
 {
     private const int EpochBytes = 17;
-    private const int ServerLimitsBytes = 5 * sizeof(long);
+    private const int ServerLimitsBytes = 6 * sizeof(long);
 
     private static readonly ReplicaId Sender = new(2);
 

@@ -31,6 +31,7 @@ internal sealed class SampleMessages
         return type switch
         {
             _ when type == typeof(bool) => true,
+            _ when type == typeof(byte) => (byte)n,
             _ when type == typeof(int) => n << 17,
             _ when type == typeof(long) => (long)n << 33,
             _ when type == typeof(ulong) => (ulong)n << 56,
@@ -49,7 +50,7 @@ internal sealed class SampleMessages
             _ when type == typeof(LeaseGrant) => new LeaseGrant((ulong)n, n + 1),
             _ when type == typeof(FeatureLevels) => new FeatureLevels(n, n + 1),
             _ when type == typeof(ClockReading) => new ClockReading(n, n + 1),
-            _ when type == typeof(ServerLimits) => new ServerLimits(n, n + 1L, n + 2L, new HeapLimit(n + 3L, n + 4L)),
+            _ when type == typeof(ServerLimits) => new ServerLimits(n, n + 1L, n + 2L, new HeapLimit(n + 3L, n + 4L), n + 5L),
             _ when type == typeof(MemoryFigures) => new MemoryFigures(n, n + 1L, true),
             _ when type == typeof(ReadOnlyMemory<byte>) => new ReadOnlyMemory<byte>([1, 2, 3, (byte)n]),
             _ when type == typeof(ImmutableArray<Entry>) => Entries(n),
