@@ -35,8 +35,8 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: AkkaKv cluster {{ $labels.job }} has reached max-memory and rejects writes
-          description: Delete keys, raise max-memory, or enable eviction with max-memory-policy.
+          summary: AkkaKv cluster {{ $labels.job }} has reached max-memory or max-data and rejects writes
+          description: Delete keys, raise the limit, or enable eviction with max-memory-policy.
       - alert: AkkaKvFrequentLeaderChanges
         expr: min by (job) (changes(akkakv_epoch_round[30m])) > 5 unless on (job) changes(akkakv_roster_version[30m]) > 0
         labels: { severity: warning }
@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: AkkaKv at {{ $labels.instance }} has found damaged files on its disk
           description: Check the disk. Do not restart while akkakv_snapshot_damaged is 1. See "Scrub" in docs/troubleshoot.md.
+      - alert: AkkaKvDamagedValues
+        expr: akkakv_tiering_damaged_values > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv at {{ $labels.instance }} has damaged cold values that no other server has repaired
+          description: Check the disk. Reads of these keys fail until they are set or deleted.
       - alert: AkkaKvDiskFull
         expr: akkakv_disk_full == 1
         for: 1m

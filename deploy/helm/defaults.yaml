@@ -6,6 +6,8 @@ image.tag: latest
 replicas: 3
 shards: 1
 redisCluster: false
+tiering.enabled: false
+tiering.maxData: ""
 settings: {}
 env: {}
 auth.existingSecret: ""

@@ -23,6 +23,12 @@ imagePullSecrets: []
 # If true, not even an installation creates a store. It protects against a tool that reinstalls the release after its volumes are lost.
 # existingStore: false
 
+# tiering:
+#   # Keeps the keys and the busy values in memory, and the other values only on the volume.
+#   enabled: false
+#   # The limit for all data of a shard, in MiB or GiB, such as 20GiB. If empty, only the volume and the memory for keys limit it.
+#   maxData: ""
+
 # Settings of the section akkakv (docs/reference/settings.md), such as `max-memory-policy: allkeys-lru`. A change restarts the pods in turn.
 # settings: {}
 

@@ -83,7 +83,9 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     {
         var (loaded, length) = (OutOfMemory.Loading.LoadedBytes, OutOfMemory.Loading.Length);
         var status = _history with { Load = (Math.Min(loaded, length), length) };
-        return _replica is { } replica && _storage is { } storage ? storage.Measure(status, replica.State) : status;
+        return _replica is { } replica && _storage is { } storage
+            ? storage.Measure(status, replica.State, replica.DamagedValues)
+            : status;
     }
 
     /// <summary>

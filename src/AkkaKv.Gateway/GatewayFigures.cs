@@ -29,6 +29,9 @@ public sealed class GatewayFigures
 
     internal long EvictedClients => _gateway?.Statistics.EvictedClients ?? 0;
 
+    /// <summary>The keys that reads have found.</summary>
+    internal long KeyspaceHits => _gateway?.Statistics.Hits ?? 0;
+
     internal long HeapBytes => _gateway?.Settings.Heap.HeapBytes ?? 0;
 
     /// <summary>The longest current step of the client loops.</summary>

@@ -16,6 +16,10 @@ for value in settings.bootstrap=on env.AKKAKV_BOOTSTRAP=on auth.usersExistingSec
   refused "is set by the chart" "${template[@]}" --set $value
 done
 
+refused "requires tiering.enabled" "${template[@]}" --set tiering.maxData=20GiB
+render --set tiering.enabled=true,tiering.maxData=20GiB
+rendered 'tiering = on' 'max-data = "20GiB"'
+
 alerts=$(grep -c 'alert:' "$root/deploy/alerts.yaml")
 render --set prometheusRule.enabled=true,podMonitor.enabled=true,podMonitor.labels.release=metrics,backup.target=s3://b/
 expect "alert rules" "$alerts" "$(grep -c 'alert:' helm.out)"

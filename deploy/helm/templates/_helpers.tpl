@@ -149,6 +149,12 @@ akkakv {
   join = {{ include "akkakv.addresses" . | splitList "," | toJson }}
   bind-host = "0.0.0.0"
   redis-cluster = {{ gt $shard 0 | ternary "shard" ($root.Values.redisCluster | ternary "on" "off") }}
+  {{- if $root.Values.tiering.enabled }}
+  tiering = on
+  {{- with $root.Values.tiering.maxData }}
+  max-data = {{ quote . }}
+  {{- end }}
+  {{- end }}
   tls.clients = {{ $root.Values.tls.clients }}
   {{- range $key, $value := $root.Values.settings }}
   {{- if not (kindIs "invalid" $value) }}

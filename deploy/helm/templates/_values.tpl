@@ -17,7 +17,7 @@ With --reuse-values, .Values has the defaults of the chart that was installed. S
     {{- $_ = set .Values "image" (include "akkakv.splitImage" .Values.image | fromJson) }}
   {{- end }}
   {{- range $section := list "image" "auth" "tls" "storage" "service" "serviceAccount" "jobs" "restore" "podLabels" "podAnnotations"
-    "commonLabels" "backup" }}
+    "commonLabels" "backup" "tiering" }}
     {{- $_ = set $.Values $section (get $.Values $section | default (dict)) }}
   {{- end }}
 

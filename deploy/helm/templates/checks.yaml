@@ -6,11 +6,15 @@
 {{- end }}
 
 {{- $owned := dict "servers" "replicas" "join" "replicas" "bootstrap" "replicas" "redis-cluster" "redisCluster" "requirepass" "auth"
-  "users-file" "auth" "tls" "tls" "insecure-cluster" "tls" "data-directory" "storage" }}
+  "users-file" "auth" "tls" "tls" "insecure-cluster" "tls" "data-directory" "storage" "tiering" "tiering" "max-data" "tiering" }}
 {{- range $key, $_ := .Values.settings }}
 {{- with get $owned (splitList "." $key | first) }}
 {{- fail (printf "settings.%s is set by the chart. Remove it, and see the value %s." $key .) }}
 {{- end }}
+{{- end }}
+
+{{- if and .Values.tiering.maxData (not .Values.tiering.enabled) }}
+{{- fail "tiering.maxData requires tiering.enabled=true." }}
 {{- end }}
 
 {{- $variables := dict "AKKAKV_SERVER" "replicas" "AKKAKV_AUTH" "auth" "AKKAKV_DUAL_STACK" "settings"

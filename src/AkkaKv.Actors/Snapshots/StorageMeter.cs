@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfter)
 {
     /// <summary>Adds the current figures to a status.</summary>
-    public StorageStatus Measure(StorageStatus status, KeyValueState state)
+    public StorageStatus Measure(StorageStatus status, KeyValueState state, int damagedValues)
     {
         var size = storage.SnapshotSize;
         var (applied, last) = (state.AppliedIndex, LogIndex.Min(state.ReplayedUpTo, state.LastLogIndex));
@@ -23,6 +23,16 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
             FreeBytes = storage.Budget.FreeBytes,
             IsDamaged = storage.IsSnapshotDamaged,
             Replay = applied < last ? (applied - replayedAfter, last - replayedAfter) : default,
+            Tiering = storage.Snapshots.DataFiles is not { Values: { } values } files ? null : new TieringStatus
+            {
+                IsActive = state.IsTiered,
+                DataBytesMax = state.MemoryLimits?.Servers.DataMax is < ServerLimits.FigureMax and { } max ? max : 0,
+                ResidentBytes = state.ResidentBytes,
+                ColdValues = state.Tiers.Stubs,
+                DamagedValues = damagedValues,
+                Misses = values.Misses,
+                ReadTimes = files.ReadTimes,
+            },
         };
     }
 

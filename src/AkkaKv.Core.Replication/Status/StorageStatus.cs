@@ -5,6 +5,9 @@ internal sealed record StorageStatus
 {
     public static StorageStatus None { get; } = new();
 
+    /// <summary>Null without tiering, and until the server has loaded its keys.</summary>
+    public TieringStatus? Tiering { get; init; }
+
     /// <summary>When the last checkpoint was complete.</summary>
     public long CheckpointTime { get; init; }
 

@@ -187,6 +187,12 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>What <see cref="MemoryBytes"/> takes of this server's heap. That is less if values are cold.</summary>
     internal long ResidentBytes => MemoryBytes + (Residency is { } residency ? residency.OwnBytes - Tiers.SavedBytes : 0);
 
+    /// <summary>
+    /// The part of <see cref="MemoryBytes"/> that counts toward <c>max-memory</c>. With tiering, that is what can never be cold, and the
+    /// room that is kept for the other values. Unlike <see cref="ResidentBytes"/>, it reaches the limit only when memory is short.
+    /// </summary>
+    internal long RequiredBytes => MemoryBytes - (IsTiered && MemoryLimits is { } limits ? new MemoryUse(this, limits).UncountedBytes : 0);
+
     internal TierSize Tiers => _databases.Tiers + (Staging.Area?.Databases.Tiers ?? default);
 
     internal bool HasColdValues => Residency is not null && Tiers.Stubs > 0;

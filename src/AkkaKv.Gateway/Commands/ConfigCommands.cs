@@ -86,6 +86,7 @@ internal static class ConfigCommands
     private static void Reset(CommandContext context, RequestArguments arguments)
     {
         context.Gateway.Statistics.Reset();
+        context.Gateway.Statistics.TieringMissesAtReset = context.View.ReadStorage().Tiering?.Misses ?? 0;
         context.Replies.Ok();
     }
 }

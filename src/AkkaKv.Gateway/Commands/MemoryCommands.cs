@@ -20,7 +20,7 @@ internal static class MemoryCommands
     private static void Stats(CommandContext context, RequestArguments arguments)
     {
         var view = context.View;
-        var used = view.State.MemoryBytes;
+        var used = view.State.ResidentBytes;
         var keys = view.State.Count;
         var resident = Environment.WorkingSet;
         var allocated = GC.GetTotalMemory(forceFullCollection: false);
@@ -62,10 +62,12 @@ internal static class MemoryCommands
     private static void Doctor(CommandContext context, RequestArguments arguments)
     {
         var status = context.View.Status;
-        var used = context.View.State.MemoryBytes;
-        var max = status.Memory.Max;
+        var state = context.View.State;
+        var (used, max) = (state.RequiredBytes, state.IsTiered ? ClusterConfig.MemoryLimitOf(context.View).Max : status.Memory.Max);
         context.Replies.Verbatim(
-            max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
+            state.IsTiered && state.MemoryBytes >= state.MemoryLimits?.Servers.DataMax * 0.9
+                ? "The data uses at least 90% of max-data. At the limit, max-memory-policy applies."
+            : max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
             : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."
             : status.EvictionPolicy == Core.Replication.EvictionPolicy.NoEviction
                 ? "The data uses at least 90% of max-memory. At the limit, commands that need memory are rejected."

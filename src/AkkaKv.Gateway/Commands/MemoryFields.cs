@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Memory;
 
@@ -13,7 +14,7 @@ internal static class MemoryFields
     public static IEnumerable<(string Name, string Value)> Of(GatewayContext gateway)
     {
         var status = gateway.View.Status;
-        var used = gateway.View.State.MemoryBytes;
+        var (used, inHeap) = (gateway.View.State.RequiredBytes, gateway.View.State.ResidentBytes);
         var peak = Math.Max(used, status.MemoryPeak);
         var limit = ClusterConfig.MemoryLimitOf(gateway.View);
         var resident = Environment.WorkingSet;
@@ -43,8 +44,8 @@ internal static class MemoryFields
             .. WithHumanForm("total_system_memory", heap.TotalAvailableMemoryBytes),
             .. WithHumanForm("maxmemory", limit.Max),
             ("maxmemory_policy", limit.Policy.Name()),
-            ("mem_fragmentation_ratio", Ratio(resident, used)),
-            ("mem_fragmentation_bytes", Number(resident - used)),
+            ("mem_fragmentation_ratio", Ratio(resident, inHeap)),
+            ("mem_fragmentation_bytes", Number(resident - inHeap)),
             ("mem_clients_normal", Number(gateway.ClientMemory.Bytes)),
             ("mem_allocator", "dotnet"),
             ("heap_limit", Number(gateway.Settings.Heap.HeapBytes)),
@@ -53,6 +54,26 @@ internal static class MemoryFields
                 ($"heap_{share.Name}_limit", Number(share.LimitBytes)), ($"heap_{share.Name}_used", Number(share.UsedBytes)),
             }),
             ("clients_waiting_for_memory", Number(gateway.ClientMemory.Reservations.Count)),
+            .. gateway.View.State.Residency is not null && gateway.View.ReadStorage().Tiering is { } tiering ? Of(gateway, tiering) : [],
+        ];
+    }
+
+    private static (string Name, string Value)[] Of(GatewayContext gateway, TieringStatus tiering)
+    {
+        var (found, misses) = (Math.Max(1, gateway.Statistics.Hits), Math.Max(0, tiering.Misses - gateway.Statistics.TieringMissesAtReset));
+        return
+        [
+            ("tiering_active", tiering.IsActive ? "1" : "0"),
+            ("tiering_data_bytes", Number(gateway.View.State.MemoryBytes)),
+            ("tiering_max_data", Number(tiering.DataBytesMax)),
+            ("tiering_resident_bytes", Number(tiering.ResidentBytes)),
+            ("tiering_cold_values", Number(tiering.ColdValues)),
+            ("tiering_damaged_values", Number(tiering.DamagedValues)),
+            ("tiering_misses", Number(misses)),
+            ("tiering_hit_rate", Percent(Math.Max(0, found - misses), found)),
+            ("tiering_disk_reads", Number(tiering.ReadTimes.Total)),
+            ("tiering_read_p50_usec", Number(tiering.ReadTimes.Percentile(50) / 1000)),
+            ("tiering_read_p99_usec", Number(tiering.ReadTimes.Percentile(99) / 1000)),
         ];
     }
 

@@ -69,6 +69,9 @@ internal sealed class ServerStatistics
 
     public long Misses => Sum(static statistics => statistics.Misses);
 
+    /// <summary>The replica's count of reads from disk when <see cref="Hits"/> was last reset.</summary>
+    public long TieringMissesAtReset { get; set; }
+
     /// <summary>The number of error replies by prefix.</summary>
     public IEnumerable<(string Kind, long Count)> Errors =>
         _errors.Select(static pair => (pair.Key, pair.Value.Value)).OrderBy(static pair => pair.Key, StringComparer.Ordinal);

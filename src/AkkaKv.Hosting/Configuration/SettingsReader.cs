@@ -109,6 +109,8 @@ public static class SettingsReader
         MaxCommandTime = section.ReadDuration("max-command-time"),
         MaxCommandMemory = section.ReadSize("max-command-memory"),
         SnapshotAfter = section.ReadSize("snapshot-after"),
+        Tiering = section.ReadBoolean("tiering"),
+        MaxData = section.ReadSize("max-data"),
         ScrubInterval = section.ReadDuration("scrub-interval"),
         LogSegmentSize = (int)section.ReadSize("log-segment-size", int.MaxValue),
         LogRetention = section.ReadSize(RenamedSettings.ResolveKey(section, "log-retention"), OptionsValidator.LogRetentionMax),

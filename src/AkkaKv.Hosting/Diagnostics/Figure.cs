@@ -12,7 +12,7 @@ namespace AkkaKv.Hosting;
 /// <param name="Read">Extracts the value from a set of statistics.</param>
 public sealed record Figure(string Name, string Unit, bool IsCounter, string Help, Func<Moment, double> Read)
 {
-    /// <summary>All metrics of a server that have a single value.</summary>
+    /// <summary>All metrics of a server that have a single value, except those of tiering.</summary>
     public static ImmutableArray<Figure> All { get; } =
     [
         Gauge("ready", "1 while linearizable reads and writes are served.", m => m.Status.Ready ? 1 : 0),
@@ -47,8 +47,8 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("loading.replayed.entries", "Log entries that a start has replayed so far; 0 afterwards.", m => m.Storage.Replay.Done),
         Gauge("last.backup.timestamp", "Unix time of the last verified backup; 0 if none.", m => m.State.Parts.BackupTime.Last / 1e3, "s"),
         Gauge("keys", "Number of keys.", m => m.State.Count),
-        Gauge("data", "Memory used by the data.", m => m.State.MemoryBytes, "By"),
-        Gauge("out.of.memory", "1 while max-memory is reached and writes are rejected.", m => m.Status.IsOutOfMemory ? 1 : 0),
+        Gauge("data", "Memory used by the data. With tiering, it includes what cold values would use.", m => m.State.MemoryBytes, "By"),
+        Gauge("out.of.memory", "1 while max-memory or max-data is reached and writes are rejected.", m => m.Status.IsOutOfMemory ? 1 : 0),
         Counter("evicted.keys", "Keys evicted because of max-memory.", m => m.State.EvictedCount),
         Gauge("shard.slots", "Hash slots that this server's shard owns; 0 outside a deployment.", m => m.State.Shard?.Owned.Count ?? 0),
         Gauge("shard.slots.leaving", "Owned slots that are yet to move to other shards.", m => m.State.Shard?.Leaving.Count ?? 0),
@@ -70,8 +70,23 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("log.records.waiting", "Log records that are queued but not yet durable.", m => m.Disk.Waiting),
     ];
 
+    /// <summary>The metrics that only a server with tiering has.</summary>
+    private static ImmutableArray<Figure> OfTiering { get; } =
+    [
+        Gauge("tiering.active", "With tiering: 1 once all servers have it, so data may exceed memory.", m => m.Tiering.IsActive ? 1 : 0),
+        Gauge("tiering.max.data", "With tiering: the smallest max-data of all servers; 0 for none.", m => m.Tiering.DataBytesMax, "By"),
+        Gauge("tiering.resident", "With tiering: data in memory. It normally fills max-memory.", m => m.Tiering.ResidentBytes, "By"),
+        Gauge("tiering.required", "With tiering: the part of the data that counts toward max-memory.", m => m.State.RequiredBytes, "By"),
+        Gauge("tiering.cold.values", "With tiering: values that are only on disk.", m => m.Tiering.ColdValues),
+        Gauge("tiering.damaged.values", "With tiering: cold values that are damaged and not repaired yet.", m => m.Tiering.DamagedValues),
+        Counter("tiering.lookups", "With tiering: keys that reading commands have found.", m => m.Gateway.KeyspaceHits),
+        Counter("tiering.misses", "With tiering: values that reading commands have loaded from disk.", m => m.Tiering.Misses),
+    ];
+
     /// <summary>The Prometheus name, such as <c>akkakv_log_syncs_total</c>.</summary>
     public string PrometheusName => Name.Replace('.', '_') + PrometheusSuffixOf(Unit) + (IsCounter ? "_total" : "");
+
+    internal static ImmutableArray<Figure> For(KeyValueStoreOptions options) => options.Tiering ? All.AddRange(OfTiering) : All;
 
     internal static string PrometheusSuffixOf(string unit) => unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" };
 

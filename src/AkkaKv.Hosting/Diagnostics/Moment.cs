@@ -16,4 +16,6 @@ public sealed record Moment(ReplicaStatus Status, KeyValueState State, LogWriter
     internal Stall Stall { get; init; }
 
     internal StorageStatus Storage { get; init; } = StorageStatus.None;
+
+    internal TieringStatus Tiering => Storage.Tiering ?? TieringStatus.None;
 }

@@ -61,7 +61,7 @@ internal sealed class StoreMeter : IDisposable
     private Meter CreateMeter()
     {
         var meter = new Meter(KeyValueStore.MeterName, null, [new("server", _store.Options.ServerId)]);
-        foreach (var metric in Figure.All)
+        foreach (var metric in Figure.For(_store.Options))
         {
             if (metric.IsCounter)
                 meter.CreateObservableCounter(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);

@@ -358,10 +358,10 @@ public sealed record KeyValueStoreOptions
     };
 
     /// <summary>True to keep only the keys and the busy values in memory. <see cref="MaxMemory"/> then bounds what is resident.</summary>
-    internal bool Tiering { get; init; }
+    public bool Tiering { get; init; }
 
     /// <summary>With <see cref="Tiering"/>, the limit for all data, in bytes; 0 for no limit.</summary>
-    internal long MaxData { get; init; }
+    public long MaxData { get; init; }
 
     /// <summary>With <see cref="Tiering"/>, true to make every value cold as soon as possible. That is slow, and only for tests.</summary>
     internal bool IsAlwaysCold { get; init; }

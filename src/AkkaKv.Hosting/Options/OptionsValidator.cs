@@ -59,6 +59,9 @@ internal static class OptionsValidator
         RequireInRange(options.MaxKeySize, 16, Limits.KeyBytesMax, $"{Section}.max-key-size");
         RequireInRange(options.MaxValueSize, 1024, Limits.UploadedValueBytesMax, $"{Section}.max-value-size");
         RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
+        RequireInRange(options.MaxData, 0, 1L << 50, $"{Section}.max-data");
+        if (options is { MaxData: > 0, Tiering: false })
+            throw ConfigurationProblemException.ForKey($"{Section}.max-data", "requires tiering = on. Without tiering, set max-memory");
         RequireDurationInRange(options.MaxCommandTime, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10), "max-command-time");
         if (options.MaxCommandMemory != 0)
             RequireInRange(options.MaxCommandMemory, CommandMemoryMin, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");

@@ -105,6 +105,14 @@ internal static class DoctorCommand
                     "Key expiry follows the majority's clocks. Synchronize them with NTP (chrony, systemd-timesyncd).");
             }
 
+            var (data, dataMax) = (report.Number("tiering_data_bytes"), report.Number("tiering_max_data"));
+            if (dataMax > 0 && data > dataMax * 0.9)
+            {
+                yield return new(
+                    Severity.Warning, $"{report.Server}: the data takes {TextFormat.Bytes(data)} of max-data, {TextFormat.Bytes(dataMax)}",
+                    "Delete keys, raise max-data, or enable eviction with max-memory-policy.");
+            }
+
             var (used, max) = (report.Number("used_memory"), report.Number("maxmemory"));
             if (max > 0 && used > max * 0.9)
             {

@@ -86,7 +86,8 @@ internal static class StatusCommand
             FormatCount(index - report.Number("commit_index")), report.Text("lease") == "1"
                 ? "local"
                 : "via leader", FormatCount(report.Keys),
-            TextFormat.Bytes(report.Number("used_memory")), TextFormat.Bytes(report.Number("used_memory_rss")),
+            TextFormat.Bytes(Math.Max(report.Number("used_memory"), report.Number("tiering_data_bytes"))),
+            TextFormat.Bytes(report.Number("used_memory_rss")),
             FormatCount(report.Number("connected_clients")), report.Text("akkakv_version"), FormatClock(report),
         ];
     }

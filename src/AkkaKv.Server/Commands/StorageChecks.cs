@@ -18,6 +18,13 @@ internal static class StorageChecks
                     "Do not restart it meanwhile. See \"Scrub\" in docs/troubleshoot.md.");
             }
 
+            if (report.Number("tiering_damaged_values") is > 0 and var damaged)
+            {
+                yield return new(
+                    Severity.Warning, $"{report.Server}: damaged cold values that have not been repaired: {damaged}",
+                    "Check its disk. If no other server has the values, set or delete their keys.");
+            }
+
             var room = report.Number("disk_free_bytes") + report.Number("disk_reserve_bytes");
             if (cluster.Members.Length > 1 && report.Fields.ContainsKey("disk_free_bytes") && room < copyBytes)
             {

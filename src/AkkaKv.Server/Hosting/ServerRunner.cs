@@ -21,9 +21,6 @@ internal sealed class ServerRunner
     /// <summary>An environment variable for tests, which sets <see cref="KeyValueStoreOptions.IsAlwaysCold"/>.</summary>
     public const string ColdVariable = "AKKAKV_TEST_COLD";
 
-    /// <summary>An environment variable for tests, which sets <see cref="KeyValueStoreOptions.Tiering"/>.</summary>
-    public const string TieringVariable = "AKKAKV_TEST_TIERING";
-
     /// <summary>How long a stopped server waits for its leave of the Akka.NET cluster. The others remove it later in any case.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
@@ -63,8 +60,6 @@ internal sealed class ServerRunner
         EventLoop.IsPortable = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
         if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable(ColdVariable)))
             options = options with { Tiering = true, IsAlwaysCold = true };
-        if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable(TieringVariable)))
-            options = options with { Tiering = true };
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = TraceExporter.Start(options);

@@ -17,7 +17,7 @@ internal static class PrometheusWriter
     public static string Write(KeyValueStore store)
     {
         var (text, statistics) = (new StringBuilder(), store.ReadStatistics());
-        foreach (var metric in Figure.All)
+        foreach (var metric in Figure.For(store.Options))
             WriteMetric(text, metric.PrometheusName, metric.IsCounter, metric.Help, metric.Read(statistics));
         WriteMetric(text, "akkakv_server_id", false, "This server's id, as in the label peer.", store.Options.ServerId);
         foreach (var metric in LabelledMetric.All)
@@ -31,6 +31,12 @@ internal static class PrometheusWriter
             + "sync and apply (on every server).",
             "part", ("queue", store.WriteTimes.Queue), ("replicate", store.WriteTimes.Replicate),
             ("sync", statistics.Disk.Times ?? new Histogram()), ("apply", store.WriteTimes.Apply));
+        if (store.Options.Tiering)
+        {
+            WriteHistograms(
+                text, "akkakv_tiering_read_seconds", "With tiering: latency of the disk reads of cold values.",
+                "part", ("disk", statistics.Tiering.ReadTimes));
+        }
 
         using var process = Process.GetCurrentProcess();
         WriteMetric(text, "process_cpu_seconds_total", true, "User and system CPU time.", process.TotalProcessorTime.TotalSeconds);

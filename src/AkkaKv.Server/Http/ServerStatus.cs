@@ -16,7 +16,7 @@ internal static class ServerStatus
         var status = statistics.Status;
         var problems = Diagnosis.Of(status, Liveness.LongestStall(store.View, store.Gateway), store.Servers.IdOf);
         using var process = Process.GetCurrentProcess();
-        return new JsonObject
+        var json = new JsonObject
         {
             ["id"] = options.ServerId,
             ["cluster"] = status.ClusterId == ClusterId.None ? null : status.ClusterId.ToString(),
@@ -44,7 +44,7 @@ internal static class ServerStatus
             ["commit"] = status.Commit.Value,
             ["keys"] = statistics.State.Count,
             ["data"] = statistics.State.MemoryBytes,
-            ["dataMax"] = status.Memory.Max,
+            ["dataMax"] = statistics.Tiering.IsActive ? statistics.Tiering.DataBytesMax : status.Memory.Max,
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
             ["disk"] = DescribeDisk(options.DataDirectory, store.FindFreeBytes() ?? 0, isFull: status.Room <= DiskRoom.Short),
@@ -58,7 +58,23 @@ internal static class ServerStatus
             ["events"] = new JsonArray([.. events.All.Select(logged => (JsonNode)new JsonArray(
                 new DateTimeOffset(logged.Time).ToUnixTimeMilliseconds(), logged.Level.ToString().ToLowerInvariant(), logged.Text))]),
         };
+        if (statistics.Storage.Tiering is { } tiering)
+            json["tiering"] = Describe(tiering, statistics);
+        return json;
     }
+
+    private static JsonObject Describe(TieringStatus tiering, Moment statistics) => new()
+    {
+        ["isActive"] = tiering.IsActive,
+        ["resident"] = tiering.ResidentBytes,
+        ["required"] = statistics.State.RequiredBytes,
+        ["memoryMax"] = statistics.State.Settings.Override(statistics.Status.ConfiguredMemoryLimit).Max,
+        ["coldValues"] = tiering.ColdValues,
+        ["damagedValues"] = tiering.DamagedValues,
+        ["lookups"] = statistics.Gateway.KeyspaceHits,
+        ["misses"] = tiering.Misses,
+        ["reads"] = Flatten(tiering.ReadTimes),
+    };
 
     private static JsonObject Describe(ServerProblem problem) =>
         new() { ["server"] = problem.Server, ["condition"] = problem.Condition, ["cause"] = problem.Cause, ["advice"] = problem.Advice };

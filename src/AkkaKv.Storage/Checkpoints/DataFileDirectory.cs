@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
@@ -23,6 +25,9 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
 
     /// <summary>Null unless the server has tiering.</summary>
     public ValueStore? Values { get; set; }
+
+    /// <summary>The durations of <see cref="Read"/>.</summary>
+    public Histogram ReadTimes { get; } = new();
 
     /// <summary>Registers the files that a start finds.</summary>
     public void AddExisting()
@@ -108,6 +113,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     /// <summary>Opens the file for each read, because a large store has more files than the process has descriptors.</summary>
     public void Read(DataFileId id, long offset, Span<byte> destination)
     {
+        var started = Stopwatch.GetTimestamp();
         try
         {
             using var file = files.Open(FileNames.DataFile(id));
@@ -118,6 +124,10 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
             throw failure.IsUnreadable || failure.IsMissing
                 ? new SnapshotDamagedException(offset, failure.Message)
                 : new IOException(failure.Message, failure);
+        }
+        finally
+        {
+            ReadTimes.Add((long)Stopwatch.GetElapsedTime(started).TotalNanoseconds, times: 1);
         }
     }
 

@@ -106,15 +106,16 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
     {
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.
         using var connection = new FailoverConnection(shard.Servers);
-        var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
+        var memory = StoreMemory.Parse(connection.Execute("INFO", "memory"));
+        var (used, max, setting) = (memory.Used, memory.Max, memory.Setting);
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
         if (max == 0 || used + needed <= StagingRoom.MaxForRestore(max, used))
             return;
         throw new StoreUnchangedException(needed > max
-            ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but max-memory is {TextFormat.Bytes(max)}. "
-                + $"{StagingClient.Unchanged} Raise max-memory."
-            : $"The backup needs {TextFormat.Bytes(needed)}{where} beside the {TextFormat.Bytes(used)} in use, but max-memory is "
-                + $"{TextFormat.Bytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
+            ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but {setting} is {TextFormat.Bytes(max)}. "
+                + $"{StagingClient.Unchanged} Raise {setting}."
+            : $"The backup needs {TextFormat.Bytes(needed)}{where} beside the {TextFormat.Bytes(used)} in use, but {setting} is "
+                + $"{TextFormat.Bytes(max)}. {StagingClient.Unchanged} {MemoryAdvice.Replace("max-memory", setting)}");
     }
 
     private void AwaitTimeOf(BackupContent backup, DeploymentMap map)

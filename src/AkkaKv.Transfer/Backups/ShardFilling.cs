@@ -27,11 +27,11 @@ internal sealed class ShardFilling(BackupLocation source, ShardClient store, Tex
                 + $"{StagingClient.Unchanged} Use another backup, or add --empty to give up their keys.");
         }
 
-        if (store.ReadMemory() is { Max: > 0 and var max } && needed > max)
+        if (store.ReadMemory() is { Max: > 0 and var max, Setting: var setting } && needed > max)
         {
             throw new StoreUnchangedException(
-                $"The shard's keys need {TextFormat.Bytes(needed)}, but max-memory is {TextFormat.Bytes(max)}. "
-                + $"{StagingClient.Unchanged} Raise max-memory.");
+                $"The shard's keys need {TextFormat.Bytes(needed)}, but {setting} is {TextFormat.Bytes(max)}. "
+                + $"{StagingClient.Unchanged} Raise {setting}.");
         }
 
         if (!ignoresClock)

@@ -199,9 +199,20 @@ public sealed class SettingsReaderTests
     [Theory]
     [InlineData("lease = soon", "akkakv.lease: invalid duration 'soon' (example: 400ms)")]
     [InlineData("max-memory = lots", "akkakv.max-memory: invalid size 'lots' (example: 64KiB)")]
+    [InlineData("max-data = 1GiB", "akkakv.max-data: requires tiering = on. Without tiering, set max-memory")]
     [InlineData("client-threads = 65", "akkakv.client-threads: must be between 0 and 64, but is 65")]
     public void Error_names_the_key_the_value_and_what_is_valid(string setting, string error) =>
         Assert.Equal($"test: {error}", ErrorOf(Sample.With(setting)));
+
+    [Theory]
+    [InlineData("", false, 0)]
+    [InlineData("tiering = on", true, 0)]
+    [InlineData("tiering = on, max-data = \"20GiB\"", true, 20L << 30)]
+    public void Tiering_is_off_and_unlimited_by_default(string settings, bool tiering, long maxData)
+    {
+        var options = SettingsReader.Parse(Sample.With(settings), "test").For(1);
+        Assert.Equal((tiering, maxData), (options.Tiering, options.MaxData));
+    }
 
     private static string ErrorOf(string text) =>
         Assert.Throws<ConfigurationProblemException>(() => SettingsReader.Parse(text, "test")).Message;

@@ -105,6 +105,7 @@ public sealed class ClusterReportTests
     [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:399", "a snapshot from another server takes up to 900")]
     [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:400", null)]
     [InlineData("disk_reserve_bytes:0", null)]
+    [InlineData("tiering_damaged_values:2", "damaged cold values")]
     [InlineData("snapshot_damaged:1", "a file of its snapshot is damaged")]
     public async Task Disk_that_would_fail_a_transfer_or_a_restart_is_only_a_warning(string fields, string? warning)
     {

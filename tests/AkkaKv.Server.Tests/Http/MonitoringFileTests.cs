@@ -15,7 +15,8 @@ public sealed partial class MonitoringFileTests
     [InlineData("alerts.yaml")]
     public void Every_metric_and_condition_that_is_queried_is_exported(string file)
     {
-        using var store = new KeyValueStore(SettingsReader.Parse($"akkakv.servers = [{Sample.Server(1, 1, 2, 3)}]", "test").For(1));
+        var options = SettingsReader.Parse($"akkakv.servers = [{Sample.Server(1, 1, 2, 3)}]", "test").For(1);
+        using var store = new KeyValueStore(options with { Tiering = file == "alerts.yaml" });
         var exported = MetricName().Matches(PrometheusWriter.Write(store)).Select(match => match.Value);
         var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "deploy", file));
 

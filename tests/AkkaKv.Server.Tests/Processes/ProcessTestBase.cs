@@ -1,4 +1,3 @@
-using AkkaKv.Server.Hosting;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -51,12 +50,5 @@ public abstract class ProcessTestBase : IDisposable
         var cluster = NewCluster(1, settings);
         await cluster.StartAllAsync();
         return cluster[1];
-    }
-
-    private protected ProcessCluster NewTieredCluster(int size, string settings)
-    {
-        var cluster = NewCluster(size, settings);
-        foreach (var server in cluster.Servers) server.Environment[ServerRunner.TieringVariable] = "1";
-        return cluster;
     }
 }

@@ -1,7 +1,8 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Hosting;
 using AkkaKv.Storage;
 using AkkaKv.Transfer;
 
@@ -11,9 +12,9 @@ namespace AkkaKv.Server.Tests.Processes;
 public sealed class TieredDirectoryTests : ProcessTestBase
 {
     private const int Keys = 600;
-    private const string Settings = "max-memory = 2MiB, log-retention = 16MiB";
+    private const string Settings = "tiering = on, max-memory = 2MiB, max-data = 64MiB, log-retention = 16MiB";
 
-    private ProcessCluster Cluster => field ??= NewTieredCluster(1, Settings);
+    private ProcessCluster Cluster => field ??= NewCluster(1, Settings);
 
     private ServerUnderTest Server => Cluster[1];
 
@@ -69,7 +70,6 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         Server.Kill();
         await RunAsync(Recover); // Its checkpoint must be protected like the server's own.
 
-        Server.Environment.Remove(ServerRunner.TieringVariable);
         Cluster.Configure("max-memory = 2MiB, max-memory-policy = allkeys-lru");
         Server.Start();
         Assert.Equal(ExitCode.BadConfiguration, await Server.WaitForExitAsync());
@@ -78,6 +78,36 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         Cluster.Configure("max-memory = 4MiB, max-memory-policy = allkeys-lru");
         await Cluster.StartAllAsync();
         Assert.Equal($":{Keys + 1}", Server.Ask("DBSIZE"));
+        Assert.DoesNotContain("tiering_", Server.Ask("INFO memory"));
+    }
+
+    [Fact]
+    public async Task Figures_count_cold_reads_and_neither_doctor_nor_restore_takes_memory_for_full()
+    {
+        await FillAsync();
+        Server.Kill();
+        await Cluster.StartAllAsync();
+        using var client = Server.Connect();
+        client.Ask("SET hot 1");
+        client.Ask("MGET key0 hot hot hot");
+        await Wait.UntilAsync(() => Server.HasMetricAsync("akkakv_tiering_lookups_total 4"));
+
+        var report = await ServerReport.QueryAsync(new ServerAddress(Server.Host, Server.ClientPort));
+        Assert.Equal(("1", "75.00%"), (report.Text("tiering_misses"), report.Text("tiering_hit_rate")));
+        Assert.InRange(report.Number("tiering_cold_values"), Keys - 1, Keys + 1);
+        Assert.InRange(report.Number("maxmemory"), 2 * report.Number("used_memory"), report.Number("tiering_data_bytes"));
+        Assert.DoesNotContain(DoctorCommand.CheckServers([report]), static finding => finding.Message.Contains("the data"));
+        Assert.Contains("No problems", Server.Ask("MEMORY DOCTOR"));
+        using var http = new HttpClient();
+        var status = JsonNode.Parse(await http.GetStringAsync(Server.UriOf("status")))!;
+        Assert.Equal((64 << 20, 1), ((int)status["dataMax"]!, (int)status["tiering"]!["misses"]!));
+        Assert.NotEmpty(status["tiering"]!["reads"]!.AsArray());
+        client.Ask("CONFIG RESETSTAT");
+        Assert.Contains("tiering_misses:0", Server.Ask("INFO memory"));
+
+        await RunAsync(["backup", Folder.At("backup"), "--servers", Server.Address]);
+        await RunAsync(["restore", Folder.At("backup"), "--force", "--servers", Server.Address]);
+        Assert.Equal(ValueOf(3), Server.Ask("GET key3"));
     }
 
     private static string ValueOf(int key) => $"<{key}>".PadRight(key % 100 == 3 ? 70_000 : 5_000, '.');

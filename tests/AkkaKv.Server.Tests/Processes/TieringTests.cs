@@ -6,12 +6,12 @@ namespace AkkaKv.Server.Tests.Processes;
 public sealed class TieringTests : ProcessTestBase
 {
     private const int Keys = 2_000;
-    private const string Settings = "max-memory = 2MiB";
+    private const string Settings = "tiering = on, max-memory = 2MiB";
 
     [Fact]
     public async Task Data_beyond_memory_survives_a_lost_leader_and_damaged_values()
     {
-        var cluster = NewTieredCluster(3, Settings);
+        var cluster = NewCluster(3, Settings);
         await cluster.StartAllAsync();
         var lost = await cluster.LeaderAsync();
         var (damaged, other) = (cluster.Others(lost).First(), cluster.Others(lost).Last());
@@ -41,9 +41,7 @@ public sealed class TieringTests : ProcessTestBase
     [Fact]
     public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_when_values_are_lost()
     {
-        var cluster = NewTieredCluster(1, $"{Settings}, scrub-interval = 1s");
-        await cluster.StartAllAsync();
-        var server = cluster[1];
+        var server = await StartServerAsync($"{Settings}, scrub-interval = 1s");
         await FillAsync(server);
 
         var files = await RestartWithDamageAsync(server, 0, 1);

@@ -28,7 +28,7 @@ internal static partial class MetricList
     /// <summary>Returns the names of the meter's instruments. An instrument has the same help text as its Prometheus metric.</summary>
     private static Dictionary<string, string> InstrumentsByHelp()
     {
-        using var store = new KeyValueStore(SettingsReader.Parse(Sample.With(""), "test").For(1));
+        using var store = new KeyValueStore(SettingsReader.Parse(Sample.With("tiering = on"), "test").For(1));
         var names = new Dictionary<string, string>();
         using var listener = new MeterListener
         {

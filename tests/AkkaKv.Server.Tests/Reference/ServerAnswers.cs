@@ -2,7 +2,7 @@ using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Reference;
 
-/// <summary>What a running server with the default settings says about itself.</summary>
+/// <summary>What a running server with the default settings and tiering, which only adds metrics, says about itself.</summary>
 /// <param name="Config">The reply of <c>CONFIG GET *</c>.</param>
 /// <param name="Metrics">The text of <c>/metrics</c>.</param>
 internal sealed record ServerAnswers(IReadOnlyDictionary<string, string> Config, string Metrics)
@@ -13,7 +13,9 @@ internal sealed record ServerAnswers(IReadOnlyDictionary<string, string> Config,
         using var certificates = new CertificateFolder();
         var (certificate, key) = certificates.Write("kv1");
         using var cluster = new ProcessCluster(
-            1, $"tls {{ certificate-file = \"{certificate}\", key-file = \"{key}\", ca-file = \"{certificates.AuthorityFile}\" }}");
+            1,
+            "tiering = on\n"
+            + $"tls {{ certificate-file = \"{certificate}\", key-file = \"{key}\", ca-file = \"{certificates.AuthorityFile}\" }}");
         await cluster.StartAllAsync();
         var server = cluster[1];
 

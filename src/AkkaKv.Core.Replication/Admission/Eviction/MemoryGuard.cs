@@ -52,13 +52,16 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     public MemoryFigures Measure(KeyValueState state, Instant now)
     {
         var (bytes, use) = (state.MemoryBytes, new MemoryUse(state, WantedAt(state, now)));
-        Peak = Math.Max(Peak, bytes);
+        Peak = Math.Max(Peak, state.IsTiered ? state.RequiredBytes : bytes);
         return new MemoryFigures(bytes, use.Max, use.Evicts);
     }
 
     /// <summary>Returns this server's policy, with the smallest limit of all servers. CONFIG SET may have changed both.</summary>
-    public MemoryLimit ConfiguredAt(KeyValueState state, Instant now) =>
-        new(WantedAt(state, now).Servers.MaxBeside(state.LargeCollectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
+    public MemoryLimit ConfiguredAt(KeyValueState state, Instant now)
+    {
+        var collectionBytes = state.IsTiered ? 0 : state.LargeCollectionBytes + state.Derived.MemoryBytes;
+        return new(WantedAt(state, now).Servers.MaxBeside(collectionBytes), settings.EvictionPolicy);
+    }
 
     /// <summary>Returns the use of memory by the limits that apply to the next command.</summary>
     public MemoryUse UseAt(KeyValueState state, Instant now) => new(state, state.MemoryLimits ?? EstimateAt(state, now));

@@ -68,6 +68,9 @@ internal readonly struct MemoryUse
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
 
+    /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
+    public long UncountedBytes => Math.Max(0, _offloadedBytes);
+
     public EvictionPolicy Policy { get; }
 
     public HeapLimit Heap => _limits.Servers.Heap;

@@ -52,7 +52,7 @@ internal sealed class LoadedValues(ValueStore store)
         void RunNext()
         {
             var number = Interlocked.Increment(ref taken) - 1;
-            loads[number].Run();
+            loads[number].Run(isMiss: !isForLog);
             store.OnAccessed(loads[number].Item);
             if (number + ParallelMax < loads.Count) store.Readers.Start(RunNext, isForLog);
             if (Interlocked.Decrement(ref left) == 0) onLoaded();

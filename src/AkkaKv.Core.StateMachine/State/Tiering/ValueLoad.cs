@@ -20,10 +20,15 @@ internal sealed class ValueLoad(ColdItem item)
     public static long BytesOf(ColdItem item) => item.MemoryBytes + OverheadBytes;
 
     /// <summary>Reads the value, or waits for the thread that does. It does not throw if the value is unreadable.</summary>
-    public void Run()
+    public void Run() => Run(isMiss: false);
+
+    /// <inheritdoc cref="Run()"/>
+    /// <param name="isMiss">True to count a read from the disk in <see cref="ValueStore.Misses"/>.</param>
+    public void Run(bool isMiss)
     {
         lock (_reading)
         {
+            if (isMiss && _value is null && _failure is null) item.Address.File.Store.CountMiss();
             try
             {
                 if (_failure is null) _value ??= item.Address.File.Store.Read(item);

@@ -19,6 +19,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private volatile bool _awaitsCheckpoint;
     private long _cacheBytes;
     private long _reads;
+    private long _misses;
     private long _checkpoints;
     private long _unannouncedLoads;
     private int _runningReads;
@@ -56,6 +57,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>The number of lookups that may have waited for the disk, because their value was not loaded in advance.</summary>
     public long UnannouncedLoads => Volatile.Read(ref _unannouncedLoads);
 
+    /// <summary>The part of <see cref="Reads"/> that commands which only read have caused.</summary>
+    public long Misses => Volatile.Read(ref _misses);
+
     public long CacheBytes => Volatile.Read(ref _cacheBytes);
 
     /// <summary>The number of calls of <see cref="OnCheckpointWritten"/>.</summary>
@@ -63,6 +67,8 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
 
     /// <summary>Returns the size of the cache for a <c>max-memory</c>. A larger one would keep values beyond a young collection.</summary>
     public static long CacheBytesFor(long memoryBytes) => Math.Min(memoryBytes / 64, 2 * 1024 * 1024);
+
+    public void CountMiss() => Interlocked.Increment(ref _misses);
 
     public void OnCheckpointWritten() => Interlocked.Increment(ref _checkpoints);
 
@@ -109,7 +115,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
 
         void Run()
         {
-            load.Run();
+            load.Run(isMiss: true);
             Interlocked.Decrement(ref _prefetches);
         }
     }

@@ -22,7 +22,7 @@ internal static class RemovalSpace
             if (needed > room)
             {
                 return $"Shard {target.Id} would receive about {TextFormat.Bytes(needed)} from shard {removed}, but has room for "
-                    + $"{TextFormat.Bytes(room)}. Raise its max-memory, give it an eviction policy, or first assign the slots to "
+                    + $"{TextFormat.Bytes(room)}. Raise its {memory.Setting}, give it an eviction policy, or first assign the slots to "
                     + "other shards with `akkakv shard move`.";
             }
         }

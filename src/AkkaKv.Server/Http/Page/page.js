@@ -56,7 +56,16 @@ function rates(server) {
     processor: (server.processor - before.processor) / seconds,
     reads,
     writes,
+    tiering: before.tiering && server.tiering && tieringRates(before.tiering, server.tiering),
     sync: server.syncs > before.syncs ? 1000 * (server.syncTime - before.syncTime) / (server.syncs - before.syncs) : null,
+  };
+}
+
+function tieringRates(before, now) {
+  const lookups = now.lookups - before.lookups;
+  return {
+    hitRate: lookups > 0 ? Math.max(0, 1 - (now.misses - before.misses) / lookups) : null,
+    reads: subtractHistograms(before.reads, now.reads),
   };
 }
 
@@ -159,6 +168,20 @@ function fillTable(id, rows) {
   const headers = find(id).tHead.rows[0].cells;
   for (const line of rows) for (const cell of line.cells) cell.dataset.header = headers[cell.cellIndex].textContent;
   find(id).tBodies[0].replaceChildren(...rows);
+}
+
+function showTiering(servers) {
+  const tiered = servers.filter(server => server.tiering);
+  find('tiering-section').hidden = tiered.length === 0;
+  fillTable('tiering', tiered.map(({ id, tiering, rates }) => {
+    const { hitRate = null, reads = [] } = rates?.tiering ?? {};
+    return row(
+      tiering.isActive ? `${id}` : make('td', `${id} (not all servers have tiering)`, 'warn'), bytes(tiering.resident),
+      bytes(tiering.required) + (tiering.memoryMax ? ` of ${bytes(tiering.memoryMax)}` : ''), count(tiering.coldValues),
+      hitRate === null ? '' : `${(100 * hitRate).toFixed(1)} %`,
+      reads.length ? `${[50, 99].map(percent => percentile([reads], percent).toFixed(2)).join(' / ')} ms` : '',
+      tiering.damagedValues ? make('td', count(tiering.damagedValues), 'bad') : '0');
+  }));
 }
 
 // Servers that are unreachable, or of an older release, report no storage.
@@ -302,6 +325,7 @@ async function poll() {
     showServers(servers, self);
     showCharts(servers);
     showStorage(servers);
+    showTiering(servers);
     showEvents(servers);
   } catch {
     find('health').className = 'bad';
