@@ -39,6 +39,14 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
         return hasMore;
     }
 
-    private long BytesMaxOf(KeyValueState state) => MemoryFigures.SmallerMax(
+    /// <summary>Leaves room for the indexes that this server has yet to build, because a single entry may have to finish them.</summary>
+    private long BytesMaxOf(KeyValueState state)
+    {
+        var unbuilt = (state.MemoryLimits?.LocalBytes ?? 0) - state.Derived.MemoryBytes - state.SurplusSlabBytes;
+        var max = LimitOf(state);
+        return max - Math.Clamp(unbuilt, 0, max - (max / SlackDivisor));
+    }
+
+    private long LimitOf(KeyValueState state) => MemoryFigures.SmallerMax(
         state.Settings.Override(new MemoryLimit(settings.MemoryBytesMax, settings.EvictionPolicy)).Max, settings.Heap.Limit.DataBytes);
 }

@@ -55,8 +55,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var isWithinBudget = !isLongBuild && budget.Compare(cursor.Value.Length)
             && indexes.Charges.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Charges.TryChargeBacklog(budget, x.Budget.IsLarge);
-        var otherBytes = x.Log.Databases.Memory.At(x.Features) + indexes.Charges.BytesBeside(listed.Index);
-        if (x.Log.Loads.IsLimited) otherBytes -= x.Log.Databases.Tiers.SeparableBytes;
+        var otherBytes = x.Log.Loads.ResidentBytesOf(x.Log.Databases, x.Features) + indexes.Charges.BytesBeside(listed.Index);
         var bytesMax = entry.BytesMaxBeside(otherBytes, x.Log.Allowance.CommandBytes);
         var isCurrent = isWithinBudget && indexes.TryComplete(listed.Index, bytesMax, x.Features.CountsWholeIndexes);
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isWithinBudget && !isCurrent);

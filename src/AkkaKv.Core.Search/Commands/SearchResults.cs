@@ -76,9 +76,9 @@ internal sealed class SearchResults
         return rows;
     }
 
-    /// <summary>A small hash is a copy of its record, all of which a slice of it would keep.</summary>
+    /// <summary>A small or cold hash is a copy, and a slice of it would keep a whole page.</summary>
     private static ReadOnlyMemory<byte>? Detach(CollectionItem? document, ReadOnlyMemory<byte>? value) =>
-        document is { Type: ItemType.Hash, Header.Fits: true } && value is { } slice ? slice.ToArray().AsMemory() : value;
+        document is { Type: ItemType.Hash } && value is { } slice ? slice.ToArray().AsMemory() : value;
 
     /// <summary>Puts the field of SORTBY first in its hash, as Redis does. It replaces a column with the same name.</summary>
     private static void MoveForward(List<NamedValue> fields, byte[] name, int columns)

@@ -44,7 +44,7 @@ internal class IndexMaintainer : DerivedState
     private readonly List<LiveIndex> _hiding = [];
 
     /// <summary>What <see cref="Room"/> follows from; null if it has been set directly.</summary>
-    private (KeyValueState State, HeapTable Heap, MemoryLimit Limit, HeapLimit Smallest)? _limits;
+    private (KeyValueState State, HeapTable Heap, MemoryLimit Limit, HeapLimit Smallest, long Bytes)? _limits;
 
     private IndexUsage _usage;
     private long _memoryBytes;
@@ -163,7 +163,7 @@ internal class IndexMaintainer : DerivedState
 
     public override void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
     {
-        _limits = (state, heap, limit, smallest);
+        _limits = (state, heap, limit, smallest, _usage.MemoryBytes);
         Readers.CountIn(heap);
         UpdateRoom();
     }
@@ -330,8 +330,8 @@ internal class IndexMaintainer : DerivedState
 
     private void UpdateRoom()
     {
-        if (_limits is not var (state, heap, limit, smallest)) return;
-        (Room, Workspace.BytesMax) = (IndexRoom.Of(state, heap, limit, smallest), heap.LimitOf(HeapShare.Indexing));
+        if (_limits is not var (state, heap, limit, smallest, bytes)) return;
+        (Room, Workspace.BytesMax) = (IndexRoom.Of(state, heap, limit, smallest, bytes), heap.LimitOf(HeapShare.Indexing));
     }
 
     /// <summary>Returns true if the indexes exceed their limit. It recomputes that first, because the data may have shrunk.</summary>

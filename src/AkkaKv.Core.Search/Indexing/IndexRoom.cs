@@ -23,18 +23,25 @@ internal readonly record struct IndexRoom(long New, long All)
     /// <param name="heap">This server's heap.</param>
     /// <param name="limit">The <c>max-memory</c> and the policy in effect.</param>
     /// <param name="smallest">The smallest limits of all servers, as far as this one knows.</param>
-    public static IndexRoom Of(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
+    /// <param name="claimedBytes">The memory of the indexes when values could last be dropped.</param>
+    public static IndexRoom Of(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest, long claimedBytes)
     {
         // An upload is the input of a command, and has that command's share.
         var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes - state.Uploads.MemoryBytes);
         var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : limit.Max / EvictionMarginDivisor;
         var belowLimit = limit.Max == 0 ? long.MaxValue : limit.Max + margin - others;
 
-        // With tiering, values give way to the indexes.
-        if (state.Residency is not null) others -= state.Tiers.SeparableBytes;
+        // With tiering, values give way to the indexes, but only between entries.
+        var resident = others;
+        if (state is { IsTiered: true, MemoryLimits.LocalBytes: var logged, Tiers: var tiers })
+        {
+            resident = Math.Min(others - tiers.SavedBytes, own.DataBytes - Math.Max(claimedBytes, logged));
+            others -= tiers.SeparableBytes;
+        }
 
         // Indexing works in slices, so the last quarter of a command's memory is left to the slice that exceeds the room.
-        return new IndexRoom(Math.Min(belowLimit, own.HardBytes - others), own.TotalBytes - (own.CommandBytes / 4) - others)
+        var all = own.TotalBytes - (own.CommandBytes / 4) - Math.Max(others, resident);
+        return new IndexRoom(Math.Min(belowLimit, own.HardBytes - others), all)
         {
             Rebuilt = own.CeilingBytes - others,
             Ceiling = smallest.CeilingBytes,

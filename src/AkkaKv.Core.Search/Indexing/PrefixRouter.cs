@@ -59,6 +59,8 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
 
     public bool ReadsValueOf(Item item) => IsDocument(item) && IndexesOf(item.Key).Count > 0;
 
+    public bool KeepsValueOf(Item item) => IsDocument(item) && WeightOf(item).Indexes > 0;
+
     public void OnEditing(CollectionItem item)
     {
         if (ReadsValueOf(item)) maintainer.Charges.LargeWrites.Preserve(table, item);

@@ -59,7 +59,20 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
         ],
     };
 
-    public static Ballast[] All { get; } = [Strings, Hashes, Collections, Events, Articles];
+    /// <summary>Each is too long for a record, and has a short field that shares its page with much else.</summary>
+    public static Ballast Attachments { get; } = new(
+        "documents with attachments",
+        "redis.call('HSET', 'k' .. i, 'id', i, 'kind', 'a', 'summary', string.rep('s', 900), 'file', string.rep('f', 20000 + i % 9999))",
+        10)
+    {
+        Database = 0,
+        Setup = ["FT.CREATE all PREFIX 1 k SCHEMA kind TAG"],
+        Queries = ["FT.SEARCH all * RETURN 1 id LIMIT 0 200000"],
+        Growth = static items =>
+            [.. ForEach(items / 8, "EXPIRE", "86400"), ["DEL", .. Enumerable.Range(0, items * 3 / 4).Select(static item => $"k{item}")]],
+    };
+
+    public static Ballast[] All { get; } = [Strings, Hashes, Collections, Events, Articles, Attachments];
 
     /// <summary>Indexes exist only in database 0, which the cases of the commands empty.</summary>
     public int Database { get; init; } = 9;

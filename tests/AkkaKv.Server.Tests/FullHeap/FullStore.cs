@@ -9,7 +9,8 @@ namespace AkkaKv.Server.Tests.FullHeap;
 /// </summary>
 /// <param name="heap">The heap limit in MiB.</param>
 /// <param name="maxMemory">The setting in MiB; null for the default of the heap, which large collections lower.</param>
-internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<string> log) : IDisposable
+/// <param name="isTiered">True for several times as much data as memory.</param>
+internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isTiered, Action<string> log) : IDisposable
 {
     /// <summary>Overrides the number of servers, to reproduce a fault faster.</summary>
     private const string ServersVariable = "AKKAKV_TEST_SERVERS";
@@ -50,12 +51,14 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         _cluster?.Dispose();
         var size = int.TryParse(Environment.GetEnvironmentVariable(ServersVariable), out var count) ? count : LongRun.Count(1, 3);
         var settings = $"max-memory-policy = {(isCache ? "allkeys-lru" : "noeviction")}, log-retention = 0"
-            + (maxMemory is null ? "" : $", max-memory = {maxMemory}MiB");
+            + (maxMemory is null ? "" : $", max-memory = {maxMemory}MiB")
+            + (isTiered ? $", tiering = on, max-data = {2 * heap}MiB" : "");
         _cluster = new ProcessCluster(size, settings, new ProcessClusterOptions { BaseSettings = "" });
         foreach (var server in Servers) server.Environment["DOTNET_GCHeapHardLimit"] = $"0x{heap << 20:X}";
         (Items, _padding, Generation) = (0, 0, Generation + 1);
         await _cluster.StartAllAsync(StepTimeout);
         await First.ExpectAsync("JSON.SET ready $ 1", "+OK"); // The feature level has been raised.
+        await Wait.UntilAsync(() => !isTiered || First.Ask("INFO memory")!.Contains("tiering_active:1", StringComparison.Ordinal));
         if (_ballast is not null) await FillAsync(_ballast);
     }
 
@@ -192,9 +195,15 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
 
     public void Dispose() => _cluster?.Dispose();
 
-    private static long UsedOf(RawClient client) => client.Info("memory", "used_memory");
+    private long UsedOf(RawClient client) => client.Info("memory", isTiered ? "tiering_data_bytes" : "used_memory");
 
-    private static long LimitOf(RawClient client) => client.Info("memory", "maxmemory");
+    /// <summary>With tiering, the store is also full when what cannot leave memory has reached <c>maxmemory</c>.</summary>
+    private long LimitOf(RawClient client)
+    {
+        var max = client.Info("memory", "maxmemory");
+        if (!isTiered) return max;
+        return Math.Min(client.Info("memory", "tiering_max_data"), max + UsedOf(client) - client.Info("memory", "used_memory"));
+    }
 
     private static ServerBackup BackupOf(ServerUnderTest server) => Assert.IsType<ServerBackup>(ServerBackup.TryTake(server));
 
@@ -213,7 +222,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
             await server.ExpectAsync("DEL absent", ":0");
 
             using var client = server.Connect();
-            Assert.InRange(UsedOf(client) >> 20, 0, heap * 85 / 100);
+            Assert.InRange(client.Info("memory", isTiered ? "tiering_resident_bytes" : "used_memory") >> 20, 0, heap * 85 / 100);
 
             // Earlier releases survive some failed allocations.
             if (server.LogLinesWith("OutOfMemory") is [var line, ..]) Assert.Fail(line);

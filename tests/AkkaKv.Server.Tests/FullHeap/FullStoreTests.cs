@@ -6,10 +6,12 @@ namespace AkkaKv.Server.Tests.FullHeap;
 
 /// <summary>
 /// No client can end a server that has the heap of a container, and whose store is filled to that container's default limit. The ordinary
-/// run has one server and a few cases. The long run has three servers, and sends every case of the command table on both heaps.
+/// run has one server and a few cases. The long run has three servers, and sends every case of the command table on both heaps,
+/// and on the small one with tiering.
 /// </summary>
 public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 {
+    private const int TinyHeap = 160;
     private const int SmallHeap = 400;
     private const int LargeHeap = 896;
 
@@ -43,10 +45,17 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
             "50× FT.CREATE new% PREFIX 1 none SCHEMA ‹50:f§ TEXT›",
         ]);
 
-    public static TheoryData<int, string> EmptyStores => RowsOf(LongRun.Cases([Burst], [Tenants, Filter, Sizes, Scripts]));
+    public static TheoryData<int, string, bool> EmptyStores => RowsOf(LongRun.Cases([Burst], [Tenants, Filter, Sizes, Scripts]));
 
-    public static TheoryData<int, string> FullStores =>
-        RowsOf((LongRun.IsOn ? Ballast.All : [Ballast.Hashes]).Select(static one => one.Name));
+    public static TheoryData<int, string, bool> FullStores
+    {
+        get
+        {
+            var rows = RowsOf((LongRun.IsOn ? Ballast.All : [Ballast.Hashes]).Select(static one => one.Name));
+            if (!LongRun.IsOn) rows.Add(TinyHeap, Ballast.Attachments.Name, true);
+            return rows;
+        }
+    }
 
     /// <summary>FLUSHALL would remove the ballast, so it ends each test instead.</summary>
     private static IEnumerable<ChargeCase> Cases => ChargeCase.All.Where(static one =>
@@ -54,13 +63,13 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 
     [Theory]
     [MemberData(nameof(FullStores))]
-    public async Task Full_store_survives_its_clients_and_restarts(int heap, string data)
+    public async Task Full_store_survives_its_clients_and_restarts(int heap, string data, bool isTiered)
     {
         // The kinds of data without an index divide the sections among them. The heaps differ in their sections and policies.
         var ballast = Array.Find(Ballast.All, one => one.Name == data)!;
         var turn = Array.IndexOf(Ballast.All, ballast) + (heap == SmallHeap ? 0 : 1);
         var hasFewKeys = ballast == Ballast.Collections; // A cache would evict them all at once.
-        var store = await StartAsync(heap, isCache: turn % 2 == 0 && !hasFewKeys, isWeighted: hasFewKeys);
+        var store = await StartAsync(heap, isCache: turn % 2 == 0 && !hasFewKeys, isWeighted: hasFewKeys, isTiered);
         var run = new CommandRun(store, scale: heap == SmallHeap ? 2.5 : 7.5);
         await store.FillAsync(ballast);
 
@@ -96,9 +105,10 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 
     [Theory]
     [MemberData(nameof(EmptyStores))]
-    public async Task Store_that_begins_empty_survives(int heap, string load)
+    public async Task Store_that_begins_empty_survives(int heap, string load, bool isTiered)
     {
-        var store = await StartAsync(heap, isCache: load == Filter || (load, heap) == (Burst, LargeHeap), isWeighted: load == Filter);
+        var isCache = load == Filter || (load, heap) == (Burst, LargeHeap);
+        var store = await StartAsync(heap, isCache, isWeighted: load == Filter, isTiered);
 
         await (load switch
         {
@@ -113,12 +123,13 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         store.AssertNoFaults();
     }
 
-    private static TheoryData<int, string> RowsOf(IEnumerable<string> names)
+    private static TheoryData<int, string, bool> RowsOf(IEnumerable<string> names)
     {
-        var rows = new TheoryData<int, string>();
+        var rows = new TheoryData<int, string, bool>();
         foreach (var name in names)
         {
-            foreach (var heap in LongRun.Cases([SmallHeap], [LargeHeap])) rows.Add(heap, name);
+            foreach (var heap in LongRun.Cases([SmallHeap], [LargeHeap])) rows.Add(heap, name, false);
+            if (LongRun.IsOn) rows.Add(SmallHeap, name, true);
         }
 
         return rows;
@@ -298,9 +309,10 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
     /// <param name="isWeighted">
     /// True if large collections must lower the limit, as they do in a container. An explicit <c>max-memory</c> would prevent that.
     /// </param>
-    private async Task<FullStore> StartAsync(int heap, bool isCache, bool isWeighted)
+    private async Task<FullStore> StartAsync(int heap, bool isCache, bool isWeighted, bool isTiered)
     {
-        var store = Own(new FullStore(heap, maxMemory: isWeighted ? null : heap == SmallHeap ? 304 : 614, isCache, output.WriteLine));
+        int? maxMemory = isWeighted || heap == TinyHeap ? null : heap == SmallHeap ? 304 : 614;
+        var store = Own(new FullStore(heap, maxMemory, isCache, isTiered, output.WriteLine));
         await store.StartAsync();
         return store;
     }

@@ -13,7 +13,7 @@ internal static class LimitProposer
     {
         if (state.MemoryLimits is not { LocalBytes: var logged }) return wanted;
         var (bytes, use) = (wanted.LocalBytes, new MemoryUse(state, wanted));
-        var tolerance = (use.Max > 0 ? use.Max : use.Heap.DataBytes) / ToleranceDivisor;
+        var tolerance = MemoryFigures.SmallerMax(use.Max, use.Heap.DataBytes) / ToleranceDivisor;
 
         // An index that this server is still building keeps its room, which the data would otherwise take.
         var changes = bytes > logged

@@ -9,6 +9,9 @@ internal interface ITableObserver
     /// <summary>Returns true if any change of an item makes the observer read its value.</summary>
     bool ReadsValueOf(Item item);
 
+    /// <summary>Returns true if the observer may keep the old value after a change. The result is the same on all replicas.</summary>
+    bool KeepsValueOf(Item item);
+
     /// <summary>Called before a collection that is no record may be changed in place. Pinning it prevents that.</summary>
     void OnEditing(CollectionItem item);
 

@@ -104,6 +104,18 @@ public sealed class TieredLimitTests
         Assert.Equal(0, _disk.Values.Reads);
     }
 
+    [Fact]
+    public void An_entry_ends_when_the_documents_that_it_has_deleted_fill_its_memory()
+    {
+        _log.Do("FT.CREATE index SCHEMA b TAG".Split(' '));
+        Fill("HSET # a LONG");
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+
+        _log.RunEvenIfLarge(static writer => Array.ForEach(ForAllKeys("DEL #"), line => writer.Add(line.Split(' '))));
+
+        Assert.InRange(Keys - _log.State.TableOf(0)!.Count, 1, 5);
+    }
+
     private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
 
     private void Fill(string command)
