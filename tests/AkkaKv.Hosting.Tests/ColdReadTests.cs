@@ -67,6 +67,23 @@ public sealed class ColdReadTests
         }
     }
 
+    [Fact]
+    public async Task A_read_fails_if_its_value_does_not_arrive_and_the_connection_continues()
+    {
+        await using var server = await KeyValueTestServer.StartAsync(static options =>
+            options with { Tiering = true, IsAlwaysCold = true, RequestTimeout = TimeSpan.FromSeconds(2) });
+        using var client = new RawClient(server.Port);
+        client.Require("SET", "key", "value");
+        var (readers, disk) = ((await AllColdAsync(server)).Readers, new TaskCompletionSource());
+        for (var thread = 0; thread < 64; thread++) readers.Start(disk.Task.Wait, isForLog: true);
+
+        var replies = client.Ask("MULTI", "GET key", "EXEC", "EXISTS key");
+        disk.SetResult();
+
+        Assert.StartsWith("-TRYAGAIN this server's disk", replies[2]);
+        Assert.Equal([":1", "value"], [replies[3], client.Do("GET", "key")]);
+    }
+
     private static async Task<ValueStore> AllColdAsync(KeyValueTestServer server)
     {
         var state = server.Store.View.State;

@@ -259,12 +259,13 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _receiver.BeginTimeSlice();
     }
 
-    /// <summary>Continues after a wait that does not count toward the latency of a command.</summary>
+    /// <summary>Continues after a wait. Only one for cold values counts toward the latency of a command.</summary>
     private void RunTimeSlice()
     {
         _timer.EndWait();
         BeginTimeSlice();
-        _processor.Recorder.RestartClock();
+        if (_phase != ConnectionPhase.Waiting || _processor.Waits.Current.Reason != WaitReason.Values)
+            _processor.Recorder.RestartClock();
         Run();
     }
 

@@ -12,6 +12,7 @@ internal static class StatusErrors
     public const string Suspended =
         "TRYAGAIN this store is about to replace a lost shard, has been replaced, or has outdated data; the command was not executed";
 
+    public const string DiskStalled = "TRYAGAIN this server's disk has not returned a value in time; read from another server";
     public const string DiskBehind = "TRYAGAIN this server's disk has not stored the next change in time; read from another server";
 
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";

@@ -17,6 +17,9 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
     /// <inheritdoc cref="LoadedValues.IsIncomplete"/>
     public bool IsIncomplete => _values is { IsIncomplete: true };
 
+    /// <inheritdoc cref="LoadedValues.Pending"/>
+    public int Pending => _values?.Pending ?? 0;
+
     /// <summary>The reply of a read whose value cannot be loaded; otherwise null.</summary>
     public string? Error => _values?.Failure?.Error;
 
@@ -24,13 +27,15 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
 
     public ReserveOutcome Reserve() => memory.ReserveForValues(_values!.Bytes);
 
-    /// <summary>Loads the missing values, and then resumes the client.</summary>
-    public void Load() => _values!.Load(isForLog: false, () => context.Client.Connection.Signal(ClientSignals.Resume));
+    /// <summary>Loads the missing values, and then wakes the client.</summary>
+    public void Load() => _values!.Load(isForLog: false, context.Client.Wake);
 
     /// <summary>Lets go of the values, at the end of the command or before a wait of unknown length.</summary>
     public void Release()
     {
-        if (_values is { Bytes: > 0 })
-            _values = null;
+        if (_values is not { Bytes: > 0 })
+            return;
+        _values.Cancel();
+        _values = null;
     }
 }

@@ -494,7 +494,7 @@ internal sealed class CommandProcessor : IDisposable
         WaitReason.Shards => _queries.AskShards(Requests, Waits, _current),
         WaitReason.Memory => Waits.AwaitMemory(),
         WaitReason.Values when _reads.Cold.Error is { } error => _current.Fail(error),
-        WaitReason.Values => AwaitMemory(_reads.Cold.Reserve()) ?? Waits.AwaitValues(),
+        WaitReason.Values => AwaitMemory(_reads.Cold.Reserve()) ?? Waits.AwaitValues(() => _current.Fail(StatusErrors.DiskStalled)),
         _ => throw new UnreachableException($"A read does not wait for {reason}."),
     };
 

@@ -145,12 +145,21 @@ internal sealed class ProcessorWaits(
     }
 
     /// <summary>Waits for the cold values that a read has lacked, and then starts it over.</summary>
-    public ProcessorStep AwaitValues()
+    /// <param name="onStalled">Ends the command if no value has arrived for the timeout of a request.</param>
+    public ProcessorStep AwaitValues(Continuation onStalled)
     {
         reads.ReleasePermit();
-        var step = Suspend(static () => ProcessorStep.Continue);
+        ChargeBeforeWait();
         reads.Cold.Load();
-        return step;
+        var (pending, until) = (0, 0L);
+        return Check();
+
+        ProcessorStep Check()
+        {
+            if (reads.Cold.Pending is var left && left != pending)
+                (pending, until) = (left, context.Now + CommandWait.TimeoutOf(context.Settings.RequestTimeout));
+            return pending == 0 ? ProcessorStep.Continue : context.Now < until ? Hold(WaitReason.Values, until, Check) : onStalled();
+        }
     }
 
     /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>

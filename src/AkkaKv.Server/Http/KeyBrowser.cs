@@ -71,6 +71,10 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
         {
             return (StatusCodes.Status503ServiceUnavailable, Problem("this server cannot serve reads now: retry, or use another server"));
         }
+        catch (ColdValueException failure)
+        {
+            return (StatusCodes.Status503ServiceUnavailable, Problem(failure.Message));
+        }
         catch (ServerLostException lost) when (lost.InnerException is InvalidDataException)
         {
             var problem = $"the values exceed the {ReplyBytesMax} bytes that this page can read; use a Redis client";

@@ -12,6 +12,11 @@ internal sealed class LoadedValues(ValueStore store)
     /// <summary>A value that is missing has no load yet.</summary>
     private readonly Dictionary<ValueAddress, ValueLoad?> _loads = [];
     private readonly List<ColdItem> _missing = [];
+    private volatile bool _isCancelled;
+    private int _pending;
+
+    /// <summary>The number of values that <see cref="Load"/> has yet to read. Nothing else may be used until it is 0.</summary>
+    public int Pending => Volatile.Read(ref _pending);
 
     /// <summary>The memory of all values, including the missing ones.</summary>
     public long Bytes { get; private set; }
@@ -39,23 +44,28 @@ internal sealed class LoadedValues(ValueStore store)
     /// <summary>Returns a value that has been loaded, or null.</summary>
     public Item? ValueAt(ValueAddress address) => _loads.GetValueOrDefault(address)?.Value;
 
+    /// <summary>Skips the reads that have not begun, because nobody waits for them.</summary>
+    public void Cancel() => _isCancelled = true;
+
     /// <summary>Starts to load the missing values, of which there must be some. The callback runs on another thread.</summary>
     /// <inheritdoc cref="IValueReaders.Start" path="/param"/>
     public void Load(bool isForLog, Action onLoaded)
     {
         var loads = _missing.ConvertAll(item => _loads[item.Address] = store.Share(item));
         _missing.Clear();
-        var (taken, left) = (0, loads.Count);
+        _pending = loads.Count;
+        var taken = 0;
         for (var i = 0; i < Math.Min(ParallelMax, loads.Count); i++) store.Readers.Start(RunNext, isForLog);
 
         // Each value goes to the end of the queue, so that a large batch does not hold up the others.
         void RunNext()
         {
+            if (_isCancelled) return;
             var number = Interlocked.Increment(ref taken) - 1;
             loads[number].Run(isMiss: !isForLog);
             store.OnAccessed(loads[number].Item);
             if (number + ParallelMax < loads.Count) store.Readers.Start(RunNext, isForLog);
-            if (Interlocked.Decrement(ref left) == 0) onLoaded();
+            if (Interlocked.Decrement(ref _pending) == 0) onLoaded();
         }
     }
 }
