@@ -443,6 +443,8 @@ internal sealed class KeyValueActor : ReplicationShell
             failure = storage.MarkDistrusted(back.Message);
         }
 
+        if (failure is TieringRequiredException)
+            failure = new StorageRefusedException(failure.Message, failure);
         base.Fail(failure is ColdValueException { IsDamage: true } ? new DamagedDataException(failure.Message, failure) : failure);
     }
 

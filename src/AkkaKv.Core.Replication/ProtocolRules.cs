@@ -97,6 +97,9 @@ internal class ProtocolRules
     /// <summary>R23: applying enforces the memory limits. Otherwise a burst of short commands would exceed them without a bound.</summary>
     public virtual bool LogsMemoryLimits => true;
 
+    /// <summary>R38: the limits gain tiering only when all members have it, and lose it only when the data fits without it.</summary>
+    public virtual bool GuardsTiering => true;
+
     /// <summary>R23: applying waits while a snapshot or evicted clients still hold memory beyond their share of the heap.</summary>
     public virtual bool WaitsForMemory => true;
 

@@ -54,8 +54,8 @@ internal sealed class Replica : IReplicaView
     /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
     private readonly Action _onEntryApplied;
 
-    /// <summary>The round that has arrived during brief work. Such work may never pause, and must not suspend the comparison.</summary>
-    private ChecksumRound? _postponedRound;
+    /// <summary>The round of the last heartbeat, until it has been compared. That happens between entries.</summary>
+    private ChecksumRound? _round;
 
     /// <summary>Creates a replica from its recovered storage (rule R11).</summary>
     /// <param name="settings">The replication settings.</param>
@@ -84,7 +84,7 @@ internal sealed class Replica : IReplicaView
         _localReads = new LocalReads(_leases, rules, clock, recovered.State);
         var tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, tracer);
-        _memory = new MemoryGuard(settings, clock.Now);
+        _memory = new MemoryGuard(settings, rules, clock.Now);
         _divergence = new DivergenceMonitor(settings, Ready);
         _values = new ValueRepair(settings, Ready, nonce);
         _disk = new PersistQueue(settings, rules, clock, Ready);
@@ -97,7 +97,7 @@ internal sealed class Replica : IReplicaView
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
-        _applier = new LogApplier(settings, rules, clock, _log, tracer, _forwarder, Ready, recovered.State, recovered.Values);
+        _applier = new LogApplier(settings, rules, clock, _log, tracer, _watch, _forwarder, Ready, recovered.State, recovered.Values);
         _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
         _clients = new ClientService(
             Ready, _acceptor, _leader, _rosters, _contacts, _leases, _applier, _forwarder,
@@ -174,14 +174,14 @@ internal sealed class Replica : IReplicaView
     /// <summary>Asked before each batch of entries. True postpones it, until a checkpoint has freed disk space (rule R19).</summary>
     public Func<KeyValueState, bool> MustWaitForDisk
     {
-        init => _applier.MustWaitForDisk = value;
+        init => _applier.Gate.MustWaitForDisk = value;
     }
 
     /// <summary>True while committed entries wait because of <see cref="MustWaitForDisk"/>.</summary>
-    public bool WaitsForDisk => _applier.WaitsForDisk;
+    public bool WaitsForDisk => _applier.Gate.WaitsForDisk;
 
     /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
-    public bool WantsCheckpoint => _applier.WantsCheckpoint;
+    public bool WantsCheckpoint => _applier.Gate.Residency.WantsCheckpoint;
 
     /// <inheritdoc cref="ValueRepair.Count"/>
     public int DamagedValues => _values.Count;
@@ -204,7 +204,7 @@ internal sealed class Replica : IReplicaView
     public bool MustFlushAgain => !HasStopped && Applied < Committed && _applier.PausedUntil is null && !IsExecutingLargeWork;
 
     /// <inheritdoc cref="ViewGuard.AwaitsNextSnapshot"/>
-    public bool AwaitsNextSnapshot => _applier.AwaitsNextSnapshot;
+    public bool AwaitsNextSnapshot => _applier.Gate.Views.AwaitsNextSnapshot;
 
     /// <summary>Whether <see cref="Effect.ExecuteLargeWork"/> is in progress. The host then opens no view and moves no items.</summary>
     public bool IsExecutingLargeWork => _applier.IsBusy;
@@ -267,7 +267,7 @@ internal sealed class Replica : IReplicaView
 
     private Eligibility Eligibility => _shutdown.HasBegun ? Eligibility.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly || _applier.AreReadsStalled ? Eligibility.Impaired
-        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.IsBusyForLong ? Eligibility.Healthy
+        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.ServiceClock.IsPaused ? Eligibility.Healthy
         : Eligibility.Eligible;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
@@ -500,7 +500,6 @@ internal sealed class Replica : IReplicaView
     {
         if (HasStopped) return;
         var before = Applied;
-        if (_applier.IsBusyForLong) _watch.OnLargeWorkEnded();
         _applier.CompleteLarge();
         if (_applier.Failure is not null) StopServingIfDiverged();
         if (Applied != before)
@@ -509,8 +508,7 @@ internal sealed class Replica : IReplicaView
             _clients.Reads.OnApplied(State);
         }
 
-        if (_postponedRound is { } round) CompareChecksums(round, _clock.Now);
-        _postponedRound = null;
+        CompareChecksums(_clock.Now);
     }
 
     // Starting an epoch (R1, R15).
@@ -660,8 +658,8 @@ internal sealed class Replica : IReplicaView
         _clients.OnHeartbeat(heartbeat);
         _leader.OnHeartbeat(heartbeat, now);
         _watch.OnHeartbeat(heartbeat);
-        _postponedRound = IsExecutingLargeWork && !_applier.IsBusyForLong ? heartbeat.Checksums : null;
-        if (heartbeat.Checksums is { } round && !IsExecutingLargeWork) CompareChecksums(round, now);
+        _round = heartbeat.Checksums;
+        CompareChecksums(now);
         AdvanceCommit();
         if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled)
             _leases.Accept(heartbeat.Grant, now);
@@ -682,8 +680,10 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>R25: compares the state with the majority's, and drives its repair if it differs.</summary>
-    private void CompareChecksums(ChecksumRound round, Instant now)
+    private void CompareChecksums(Instant now)
     {
+        if (IsExecutingLargeWork || _round is not { } round) return;
+        _round = null;
         _divergence.OnRound(round);
         StopServingIfDiverged();
         if (!IsDiverged) return;
@@ -698,7 +698,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnLimitMemory(Message.LimitMemory limit)
     {
-        if (_acceptor.Accepts(limit)) _memory.OnLimit(limit, _clock.Now);
+        if (_acceptor.Accepts(limit)) _memory.OnLimit(limit, State, _clock.Now);
     }
 
     /// <summary>R23: every voter gets the hints, so that the next leader too knows which keys are in use.</summary>
@@ -808,9 +808,7 @@ internal sealed class Replica : IReplicaView
     {
         if (!_applier.TryApply(Committed, _onEntryApplied)) return;
         _clients.Reads.OnApplied(State);
-        if (!IsExecutingLargeWork) return;
-        _clients.Reads.Executing = Applied.Next;
-        if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
+        if (IsExecutingLargeWork) _clients.Reads.Executing = Applied.Next;
     }
 
     private void UpdateRosters()
@@ -854,21 +852,15 @@ internal sealed class Replica : IReplicaView
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
-    private bool StepDerivedState()
-    {
-        // A snapshot cannot be installed during work on another thread, which each step over cold values is.
-        if (IsReceivingSnapshot && State.HasColdValues) return false;
-        var hasMore = _applier.StepDerivedState();
-        if (_applier.IsBusyForLong) _watch.OnLargeWorkStarted();
-        return hasMore;
-    }
+    /// <summary>A snapshot cannot be installed during work on another thread, which each step over cold values is.</summary>
+    private bool StepDerivedState() => !(IsReceivingSnapshot && State.HasColdValues) && _applier.StepDerivedState();
 
     /// <summary>Does a little of the work that no entry causes. Returns true if there is more.</summary>
     private bool StepBetweenEntries(Instant now)
     {
         if (IsExecutingLargeWork || State.IsMetadataOnly) return false;
         var repairs = !IsDiverged && _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
-        return repairs | _applier.StepResidency() | State.Compact() | StepDerivedState();
+        return repairs | _applier.Gate.Residency.Step(State) | State.Compact() | StepDerivedState();
     }
 
     private Instant Wake(Instant now)

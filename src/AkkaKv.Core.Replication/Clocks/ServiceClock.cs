@@ -9,6 +9,8 @@ internal sealed class ServiceClock
     private Instant? _pausedAt;
     private TimeSpan _paused;
 
+    public bool IsPaused => _pausedAt is not null;
+
     /// <summary>Converts a reading of the machine's clock to service time.</summary>
     public Instant At(Instant now) => (_pausedAt ?? now) - _paused;
 

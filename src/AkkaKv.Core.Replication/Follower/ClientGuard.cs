@@ -12,23 +12,13 @@ internal sealed class ClientGuard(HeapTable heap, IClock clock)
     /// <summary>Clients may exceed their share by the memory of a command divided by this number.</summary>
     private const int ExcessDivisor = 4;
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
-
     private Instant? _exceededSince;
 
-    /// <summary>While applying must wait for evicted clients, the time of the next check; otherwise null.</summary>
-    public Instant? WaitsUntil { get; private set; }
-
-    /// <summary>Called on the replica's thread before a batch of entries.</summary>
-    public void Check()
+    /// <summary>Called on the replica's thread before a batch of entries. Returns true if that must wait for evicted clients.</summary>
+    public bool Check()
     {
-        if (heap.LeftOf(HeapShare.Clients) + (heap.Limit.CommandBytes / ExcessDivisor) >= 0 || !heap.EvictClients())
-        {
-            (_exceededSince, WaitsUntil) = (null, null);
-            return;
-        }
-
-        var now = clock.Now;
-        WaitsUntil = now - (_exceededSince ??= now) < Patience ? now + PollInterval : null;
+        var isExceeded = heap.LeftOf(HeapShare.Clients) + (heap.Limit.CommandBytes / ExcessDivisor) < 0 && heap.EvictClients();
+        _exceededSince = isExceeded ? _exceededSince ?? clock.Now : null;
+        return _exceededSince is { } since && clock.Now - since < Patience;
     }
 }

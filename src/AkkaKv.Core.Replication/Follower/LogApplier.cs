@@ -4,26 +4,18 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>Owns a replica's state, and applies committed entries to it in bounded batches.</summary>
 internal sealed class LogApplier(
-    ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, EntryTracer tracer,
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, EntryTracer tracer, LeaderWatch watch,
     RequestForwarder forwarder, Ready ready, KeyValueState state, ValueStore? values = null)
 {
-    private static readonly TimeSpan DiskPollInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan ValuesPollInterval = TimeSpan.FromMilliseconds(1);
-
-    private readonly ViewGuard _views = new(settings.Heap, clock);
-    private readonly ClientGuard _clients = new(settings.Heap, clock);
     private readonly EntryLoader _loader = new(settings, ready);
-    private readonly ResidencyGuard _residency = new(settings);
     private readonly StalledReadDetector _stalls = new();
-    private ILargeWork? _large;
-    private ColdWork? _cold;
-    private bool _isBrief;
+    private RunningWork? _running;
     private bool _hasDerived;
-    private Instant? _waitsForValuesUntil;
-    private Instant? _waitsForDiskUntil;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
     private bool _isResting;
+
+    public ApplyGate Gate { get; } = new(settings, rules, clock);
 
     public LogReloader Entries { get; } = new(settings, ready, log);
 
@@ -36,13 +28,7 @@ internal sealed class LogApplier(
     /// Whether <see cref="ILargeWork"/> is being executed on another thread (rule R27). Until it completes, the replica's thread applies
     /// nothing and uses the state only as other threads may.
     /// </summary>
-    public bool IsBusy => _large is not null;
-
-    /// <summary>Like <see cref="IsBusy"/>, but false for brief work, which suspends no timeout.</summary>
-    public bool IsBusyForLong => IsBusy && !_isBrief;
-
-    /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
-    public bool WantsCheckpoint => _residency.WantsCheckpoint;
+    public bool IsBusy => _running is not null;
 
     /// <summary>Why the state has been given up, and must be replaced by another server's; otherwise null.</summary>
     public ColdValueException? Failure { get; private set; }
@@ -56,25 +42,16 @@ internal sealed class LogApplier(
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
     /// <summary>The end of a wait for memory, disk space or values, during which nothing is applied; null if there is none.</summary>
-    public Instant? PausedUntil => _loader.IsLoading ? Instant.Never
-        : (rules.WaitsForMemory ? _views.WaitsUntil ?? _clients.WaitsUntil : null) ?? _waitsForDiskUntil ?? _waitsForValuesUntil;
-
-    /// <inheritdoc cref="Replica.MustWaitForDisk"/>
-    public Func<KeyValueState, bool>? MustWaitForDisk { get; set; }
-
-    public bool WaitsForDisk => _waitsForDiskUntil is not null;
+    public Instant? PausedUntil => _loader.IsLoading ? Instant.Never : Gate.ClosedUntil;
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
-
-    /// <inheritdoc cref="ViewGuard.AwaitsNextSnapshot"/>
-    public bool AwaitsNextSnapshot => _views.AwaitsNextSnapshot;
 
     /// <summary>Replaces the state with a new or a loaded one.</summary>
     public void Replace(KeyValueState next)
     {
         next.ReplayedUpTo = State.ReplayedUpTo;
         State.Derived.Close();
-        _views.Collect(State);
+        Gate.Views.Collect(State);
         _loader.EndEntry(State);
         State.Residency?.Dispose();
         Failure = null;
@@ -90,12 +67,8 @@ internal sealed class LogApplier(
     /// <returns>Whether a batch was applied.</returns>
     public bool TryApply(LogIndex commit, Action onApplied)
     {
-        (_waitsForDiskUntil, _waitsForValuesUntil) = (null, null);
-        if (commit <= Applied || IsBusy) return false;
-        _views.Check(State);
-        _clients.Check();
-        if (MustWaitForDisk?.Invoke(State) == true) _waitsForDiskUntil = clock.Now + DiskPollInterval;
-        if (PausedUntil is not null) return false;
+        Gate.Open();
+        if (commit <= Applied || IsBusy || _loader.IsLoading || !Gate.TryPass(State)) return false;
 
         settings.Heap.CollectGarbage();
         var bytes = 0L;
@@ -123,6 +96,7 @@ internal sealed class LogApplier(
     public bool StepDerivedState()
     {
         if (State.IsMetadataOnly) return false;
+        if (Gate.Residency.MustWait(State)) return true;
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
         var mayWait = State.HasColdValues && derived.ReadsValues;
         var hasWorked = mayWait ? _hasDerived : derived.Step(mayBuild);
@@ -131,42 +105,35 @@ internal sealed class LogApplier(
         return hasWorked;
     }
 
-    /// <inheritdoc cref="ResidencyGuard.Step"/>
-    public bool StepResidency() => _residency.Step(State);
-
     public void OnValuesLoaded() => _loader.IsLoading = false;
 
     public void OnFlushed()
     {
         _isResting = false;
-        if (IsBusy) _views.Collect(State);
-        else _views.Check(State);
+        if (IsBusy) Gate.Views.Collect(State);
+        else Gate.Views.Check(State);
     }
 
     /// <summary>Completes the large work, which the host has executed.</summary>
     public void CompleteLarge()
     {
-        var (now, work) = (clock.Now, _large!);
-        var took = _isBrief ? default : ServiceClock.Resume(now);
-        (_cold ?? work).Complete(forwarder);
-        if (_cold?.Failure is { } failure) GiveUp(failure);
-        if (work is LargeDerivationStep step) _hasDerived = step.HasWorked;
+        var (now, running, wasLong) = (clock.Now, _running!, ServiceClock.IsPaused);
+        var took = wasLong ? ServiceClock.Resume(now) : default;
+        running.Complete(forwarder);
+        if (running.Failure is { } failure) GiveUp(failure);
+        if (running.Work is LargeDerivationStep step) _hasDerived = step.HasWorked;
         else _loader.EndEntry(State);
-        (_large, _cold, _isResting) = (null, null, true);
-        if (_isBrief) return;
+        (_running, _isResting) = (null, true);
+        if (!wasLong) return;
         BusyUntil = now;
-        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, work is LargeEntry { IsUpload: true });
+        watch.OnLargeWorkEnded();
+        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, running.Work is LargeEntry { IsUpload: true });
     }
 
     /// <summary>Returns false if the entry must wait, or has been handed to another thread.</summary>
     private bool TryApply(Entry entry)
     {
-        if (_residency.MustWait(State))
-        {
-            if (!_residency.Step(State)) _waitsForValuesUntil = clock.Now + ValuesPollInterval;
-            return false;
-        }
-
+        if (Gate.Residency.MustWait(State)) return false;
         var isLarge = State.IsLarge(entry, out var isUpload);
         if (_isResting && (isLarge || State.HasColdValues)) return false;
         var needed = _loader.Prepare(entry, State);
@@ -190,9 +157,10 @@ internal sealed class LogApplier(
 
     private void BeginLarge(ILargeWork work, bool isBrief)
     {
-        (_large, _cold, _isBrief) = (work, State.HasColdValues ? new ColdWork(work) : null, isBrief);
-        if (!isBrief) ServiceClock.Pause(clock.Now);
-        ready.Effects.Add(new Effect.ExecuteLargeWork(_cold ?? work, isBrief));
+        ready.Effects.Add(new Effect.ExecuteLargeWork(_running = new RunningWork(work), isBrief));
+        if (isBrief) return;
+        ServiceClock.Pause(clock.Now);
+        watch.OnLargeWorkStarted();
     }
 
     private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings, ValueStore? values)

@@ -23,7 +23,6 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     private const int InterruptionsMax = 1;
 
     private static readonly TimeSpan PatienceMax = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     /// <summary>The open readers. They may belong to a state that has been replaced.</summary>
     private readonly List<OldVersionReader> _readers = [];
@@ -36,9 +35,6 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
 
     /// <summary>The number of the server's own snapshots that entries have abandoned since one was completed.</summary>
     private int _interruptions;
-
-    /// <summary>While applying must wait for the snapshot, the time of the next check; otherwise null.</summary>
-    public Instant? WaitsUntil { get; private set; }
 
     /// <summary>True if applying will wait for all of the server's next snapshot.</summary>
     public bool AwaitsNextSnapshot => _interruptions > InterruptionsMax;
@@ -66,7 +62,8 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     }
 
     /// <summary>Measures the readers, and enforces the limit. Called on the replica's thread between entries.</summary>
-    public void Check(KeyValueState state)
+    /// <returns>True if applying must wait for the snapshot.</returns>
+    public bool Check(KeyValueState state)
     {
         Collect(state);
         foreach (var reader in _readers) reader.Measure(state);
@@ -75,7 +72,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         {
             if (blocking.IsOwnSnapshot && !state.IsMetadataOnly)
             {
-                if (TryWait(blocking.IsAwaited ? AwaitedTimeMax : _patience)) return;
+                if (TryWait(blocking.IsAwaited ? AwaitedTimeMax : _patience)) return true;
                 if (_patience < PatienceMax) _patience *= 2;
             }
 
@@ -84,12 +81,13 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
             Count();
         }
 
-        (_waitingSince, WaitsUntil) = (null, null);
-        if (_readers.Count == 0) return;
+        _waitingSince = null;
+        if (_readers.Count == 0) return false;
 
         // The entries until the next check may exceed the share by the memory of a command.
         var room = (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
         foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + room;
+        return false;
     }
 
     private void Count() => _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
@@ -102,7 +100,6 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     private bool TryWait(TimeSpan timeMax)
     {
         var now = clock.Now;
-        WaitsUntil = now + PollInterval;
         return now - (_waitingSince ??= now) < timeMax;
     }
 

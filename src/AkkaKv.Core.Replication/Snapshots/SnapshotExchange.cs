@@ -22,7 +22,7 @@ internal sealed class SnapshotExchange(
         var isLogBlocked = room == DiskRoom.None;
 
         // Cleaning a disk that is short of space replaces a snapshot without changing its index, so any may be outdated then.
-        if (room == DiskRoom.Short) Sender.Tick(clock.Now, LogIndex.End, applier.WaitsForDisk);
+        if (room == DiskRoom.Short) Sender.Tick(clock.Now, LogIndex.End, applier.Gate.WaitsForDisk);
         else Sender.Tick(clock.Now, Latest, isLogBlocked);
         Receiver.Tick(clock.Now, isLogBlocked);
     }

@@ -37,7 +37,7 @@ internal sealed class StatusPublisher(
     private ReplicaStatus Describe(Instant now)
     {
         var (state, isLeaderActive) = (applier.State, leader.IsActive);
-        var hasLargeCommands = applier.IsBusyForLong || now < applier.BusyUntil + settings.RequestTimeout;
+        var hasLargeCommands = applier.ServiceClock.IsPaused || now < applier.BusyUntil + settings.RequestTimeout;
 
         // The backlog behind a large command does not make a ready server unready.
         var isCaughtUp = leader.Commit - state.AppliedIndex <= settings.EntriesInFlightOnLongLinkMax

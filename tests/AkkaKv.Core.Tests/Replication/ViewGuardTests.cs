@@ -84,21 +84,18 @@ public sealed class ViewGuardTests
         foreach (var expected in new[] { 0, 0, 2, 2 })
         {
             using var interrupted = OpenSnapshot();
-            _guard.Check(_log.State);
             var waited = 0;
-            for (; _guard.WaitsUntil is not null; waited++, _guard.Check(_log.State)) _clock.Now += ViewGuard.AwaitedTimeMax / 2;
+            for (; _guard.Check(_log.State); waited++) _clock.Now += ViewGuard.AwaitedTimeMax / 2;
             Do("SETBIT", "bitmap", "1", $"{_log.State.AppliedIndex.Value % 2}");
             Assert.Equal((expected, true), (waited, interrupted.IsAbandoned));
         }
 
         using var view = OpenSnapshot();
-        _guard.Check(_log.State);
-        for (var writer = new SnapshotWriter(view); _guard.WaitsUntil is not null; _guard.Check(_log.State)) writer.WriteNext(Output());
+        for (var writer = new SnapshotWriter(view); _guard.Check(_log.State);) writer.WriteNext(Output());
         Assert.Equal((true, false), (view.IsClosed, view.IsAbandoned));
 
         using var next = OpenSnapshot();
-        _guard.Check(_log.State);
-        Assert.Null(_guard.WaitsUntil);
+        Assert.False(_guard.Check(_log.State));
     }
 
     [Fact]
@@ -183,9 +180,9 @@ public sealed class ViewGuardTests
         SetKeys();
         using var view = OpenSnapshot();
         SetKeys();
-        Assert.NotNull(_guard.WaitsUntil);
+        Assert.True(_guard.Check(_log.State));
 
-        for (var writer = new SnapshotWriter(view); _guard.WaitsUntil is not null; _guard.Check(_log.State))
+        for (var writer = new SnapshotWriter(view); _guard.Check(_log.State);)
             Assert.True(writer.WriteNext(Output()));
 
         Assert.False(view.IsAbandoned);
@@ -203,7 +200,7 @@ public sealed class ViewGuardTests
             var waited = 0;
             for (; !view.IsAbandoned; waited++, _guard.Check(_log.State)) _clock.Now += ViewGuard.PatienceMin;
 
-            Assert.Equal((periods, null), (waited, _guard.WaitsUntil));
+            Assert.Equal((periods, false), (waited, _guard.Check(_log.State)));
         }
     }
 

@@ -60,6 +60,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool OmitsMemoryLimits { get; init; }
 
+    public bool SwitchesTieringAtOnce { get; init; }
+
     public bool IgnoresTurns { get; init; }
 
     public bool KeepsStalledTransfers { get; init; }
@@ -157,6 +159,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
 
     public override bool LogsMemoryLimits => !OmitsMemoryLimits;
+
+    public override bool GuardsTiering => !SwitchesTieringAtOnce;
 
     public override bool WaitsForTurn => !IgnoresTurns;
 

@@ -15,6 +15,9 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
 
     public TieringMode Mode { get; private set; } = TieringMode.Off;
 
+    /// <summary>The mode of the next runs; null to draw it.</summary>
+    public TieringMode? FixedMode { get; set; }
+
     /// <summary>True while the product's code runs on the replica's thread.</summary>
     public bool IsOnReplicaThread { get; set; }
 
@@ -39,7 +42,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     {
         if (!cluster.Plan.HasTiering) return null;
         var usual = (TieringMode)((server.Id.Ordinal + cluster.Plan.Steps) % 3);
-        Mode = IsVictim ? TieringMode.DropsAll : random.Chance(0.2) ? (TieringMode)random.Next(3) : usual;
+        Mode = FixedMode ?? (IsVictim ? TieringMode.DropsAll : random.Chance(0.2) ? (TieringMode)random.Next(3) : usual);
         cluster.Trace.Log($"{server.Id} has the tiering mode {Mode}");
         return Mode == TieringMode.Off ? null : CreateStore;
     }

@@ -88,7 +88,7 @@ internal sealed partial class SimulatedServer
     private void ExecuteLargeWork(ILargeWork work, bool isBrief, Replica replica)
     {
         work.Execute();
-        _cluster.Search?.Count(SearchEvent.OffThreadStep, work is LargeDerivationStep);
+        _cluster.Search?.Count(SearchEvent.OffThreadStep, work is RunningWork { Work: LargeDerivationStep });
         _cluster.LargeEntries++;
         var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20) / (isBrief ? 20 : 1)), () =>

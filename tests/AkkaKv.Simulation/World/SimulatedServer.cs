@@ -265,6 +265,12 @@ internal sealed partial class SimulatedServer
             RefuseDisk(found);
             return;
         }
+        catch (TieringRequiredException found)
+        {
+            Tiering.FixedMode = TieringMode.DropsSome; // The operator follows the message.
+            Die($"exits: {found.Message}", static disk => disk.Kill());
+            return;
+        }
         catch (SoftwareTooOldException found)
         {
             throw new SafetyViolationException($"R22: {Id} received data of an unsupported feature level: {found.Message}", found);

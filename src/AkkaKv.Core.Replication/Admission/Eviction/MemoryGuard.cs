@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 /// state has limits, as below feature level 7, nothing enforces them when an entry is applied. The origin of a request then goes by the
 /// others.
 /// </summary>
-internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
+internal sealed class MemoryGuard(ReplicationSettings settings, ProtocolRules rules, Instant start)
 {
     /// <summary>See <see cref="ReplicationSettings.EvictionLagBytes"/>.</summary>
     private const int EvictionLagDivisor = 32;
@@ -30,10 +30,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     /// <summary>True if this server is the only member, so that it need not wait for the limits of others.</summary>
     public bool IsAlone { get; set; }
 
-    public void OnLimit(Message.LimitMemory limit, Instant now)
+    /// <inheritdoc cref="TieringSwitch.RequireFit" path="/exception"/>
+    public void OnLimit(Message.LimitMemory limit, KeyValueState state, Instant now)
     {
         (_announced, _announcedUntil) = (limit, now + (settings.Lease * 2));
         if (limit.CoversAll) _completeAt = now;
+        if (!_own.IsTiered) TieringSwitch.RequireFit(state, ServersAt(now), limit.Memory.Bytes);
     }
 
     /// <summary>Returns this server's report to the leader; null if neither it nor the others have a limit.</summary>
@@ -74,9 +76,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
     /// <summary>Returns the limits by which this server would evict keys if it were the leader's.</summary>
     public MemoryLimits WantedAt(KeyValueState state, Instant now)
     {
-        var servers = ServersAt(now);
-        if (!IsAlone && AnnouncedAt(now)?.CoversAll != true && now < _completeAt + AbsenceMax && state.MemoryLimits is { } logged)
+        var (servers, coversAll) = (ServersAt(now), IsAlone || AnnouncedAt(now)?.CoversAll == true);
+        if (!coversAll && now < _completeAt + AbsenceMax && state.MemoryLimits is { } logged)
             servers = ServerLimits.Smaller(servers, logged.Servers);
+        if (rules.GuardsTiering) servers = TieringSwitch.Choose(state, servers, coversAll);
         var max = state.Settings.Override(new MemoryLimit(servers.Max, settings.EvictionPolicy)).Max;
         var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
         return new MemoryLimits(servers, settings.EvictionPolicy, lag, FormerMax: 0, state.Derived.ExpectedBytes + state.SurplusSlabBytes);

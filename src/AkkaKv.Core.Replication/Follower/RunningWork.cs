@@ -2,9 +2,12 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Work on a state with cold values. If one cannot be read, the work stops halfway, and the state must be given up.</summary>
-internal sealed class ColdWork(ILargeWork work) : ILargeWork
+/// <summary>Work that has been handed to another thread. If it cannot read a cold value, it stops halfway.</summary>
+internal sealed class RunningWork(ILargeWork work) : ILargeWork
 {
+    public ILargeWork Work => work;
+
+    /// <summary>If not null, the state must be given up.</summary>
     public ColdValueException? Failure { get; private set; }
 
     public void Execute()

@@ -1,0 +1,49 @@
+using AkkaKv.Core.Replication;
+using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Tiering;
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation.Scenarios;
+
+/// <summary>Scenarios with a cache that is larger than the memory of its servers (rule R38).</summary>
+internal static class TieringScenarios
+{
+    private const int Keys = 80, ValueBytes = 10_000;
+
+    public static Plan Plan { get; } = Plan.ForScenario(3) with
+    {
+        IsCurrentLevel = true,
+        HasTiering = true,
+        SegmentBytes = 1024 * 1024,
+        MemoryBytesMax = Keys * ValueBytes / 4,
+        EvictionPolicy = EvictionPolicy.AllKeysLru,
+    };
+
+    /// <summary>An operator forgets the setting on one server. Later they delete most keys, and switch tiering off on purpose.</summary>
+    public static void MemberReturnsWithoutTiering(ScenarioDriver driver)
+    {
+        foreach (var server in driver.Servers) server.Tiering.FixedMode = TieringMode.DropsAll;
+        driver.Begin(0);
+        var (leader, member) = (driver.Servers[0].Replica!, driver.Servers[2]);
+        driver.RunUntil(() => leader.State.IsTiered, "the limits gain tiering");
+        for (var key = 0; key < Keys; key++) driver.Execute(0, "SET", $"page{key}", $"{key}".PadLeft(ValueBytes));
+
+        Restart(TieringMode.Off);
+        if (leader.State.EvictedCount > 0) throw new SafetyViolationException("R38: keys were evicted for a server without tiering");
+        if (member.Replica is not null) throw new ScenarioFailedException("the server without tiering keeps running");
+
+        driver.Execute(0, ["DEL", .. Enumerable.Range(5, Keys).Select(static key => $"page{key}")]);
+        Restart(TieringMode.DropsAll);
+        Restart(TieringMode.Off);
+        driver.RunUntil(() => member.Replica is { Status.Ready: true, State.IsTiered: false }, "the limits lose tiering");
+        driver.Finish();
+
+        void Restart(TieringMode mode)
+        {
+            driver.Kill(2);
+            member.Tiering.FixedMode = mode;
+            member.Start();
+            driver.Run(2_000);
+        }
+    }
+}
