@@ -61,8 +61,7 @@ internal sealed class ChurnTrial(
 
         Request("SET", ProbeClients.KeyOf(0), LastValue);
         target.Kill(0);
-        var diskBytes = new DirectoryInfo(target.DataDirectory(0)).EnumerateFiles("*", SearchOption.AllDirectories)
-            .Sum(static file => file.Length);
+        var diskBytes = target.DiskBytes(0);
         var clock = Stopwatch.StartNew();
         await target.StartAndWaitAsync(0).ConfigureAwait(false);
         VerifyLastWrite();

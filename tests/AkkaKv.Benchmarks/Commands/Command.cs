@@ -9,6 +9,7 @@ using AkkaKv.Benchmarks.Search;
 using AkkaKv.Benchmarks.Shards;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Start;
+using AkkaKv.Benchmarks.Tiering;
 
 namespace AkkaKv.Benchmarks.Commands;
 
@@ -24,6 +25,8 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("standard", StandardCommand.Help, StandardCommand.RunAsync),
         new("start", StartCommand.Help, StartCommand.RunAsync),
         new("churn", ChurnCommand.Help, ChurnCommand.RunAsync),
+        new("tiering", TieringCommand.Help, TieringCommand.RunAsync),
+        new("endurance", EnduranceCommand.Help, EnduranceCommand.RunAsync),
         new("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
         new("json", JsonCommand.Help, JsonCommand.RunAsync),
         new("search", SearchCommand.Help, SearchCommand.RunAsync),

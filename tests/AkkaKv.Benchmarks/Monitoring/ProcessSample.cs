@@ -10,8 +10,10 @@ namespace AkkaKv.Benchmarks.Monitoring;
 /// <param name="ChildBytes">The memory that its running children do not share with it.</param>
 /// <param name="CollectorCpu">The CPU time of the threads of .NET's server garbage collector; null if there are none.</param>
 /// <param name="WrittenBytes">The bytes that the process and its children have caused to be written to disk.</param>
+/// <param name="ReadBytes">The bytes that the process has read from disk, and not from the page cache.</param>
 internal sealed record ProcessSample(
-    long ResidentBytes, long PeakResidentBytes, TimeSpan Cpu, TimeSpan ChildCpu, long ChildBytes, TimeSpan? CollectorCpu, long WrittenBytes)
+    long ResidentBytes, long PeakResidentBytes, TimeSpan Cpu, TimeSpan ChildCpu, long ChildBytes, TimeSpan? CollectorCpu, long WrittenBytes,
+    long ReadBytes)
 {
     /// <summary>The field <c>ppid</c> of a <c>stat</c> file. Fields count from 1, as in proc(5).</summary>
     private const int ParentField = 4;
@@ -62,6 +64,7 @@ internal sealed record ProcessSample(
     private static ProcessSample Read(string directory)
     {
         var (stat, status) = (File.ReadAllText($"{directory}/stat"), File.ReadAllLines($"{directory}/status"));
+        var io = File.ReadAllLines($"{directory}/io");
         return new ProcessSample(
             1024 * Number(status, "VmRSS:"),
             1024 * Number(status, "VmHWM:"),
@@ -69,7 +72,8 @@ internal sealed record ProcessSample(
             Time(stat, ChildTimeField),
             ChildBytes: 0,
             CollectorTime(directory),
-            Number(File.ReadAllLines($"{directory}/io"), "write_bytes:"));
+            Number(io, "write_bytes:"),
+            Number(io, "read_bytes:"));
     }
 
     /// <summary>The workstation collector has no such figure: it runs on the threads that allocate.</summary>

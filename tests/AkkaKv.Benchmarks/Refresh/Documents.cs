@@ -10,6 +10,9 @@ namespace AkkaKv.Benchmarks.Refresh;
 /// <param name="root">The directory of the README.</param>
 internal sealed partial class Documents(string root)
 {
+    /// <summary>The block that a refresh keeps, because its run takes too long. It names its own build and machine.</summary>
+    public const string EnduranceBlock = "endurance";
+
     private readonly string _page = Path.Combine(root, "docs", "performance.md");
     private readonly string _readme = Path.Combine(root, "README.md");
     private readonly string _files = Path.Combine(root, "docs", Output.FilesDirectory);
@@ -21,7 +24,7 @@ internal sealed partial class Documents(string root)
         var (inPage, inReadme) = (BlocksIn(_page), BlocksIn(_readme));
         if (blocks.Except(inPage).Except(inReadme).ToList() is [_, ..] missing)
             throw new ArgumentException($"Neither {_page} nor {_readme} has the markers of these blocks: {string.Join(", ", missing)}.");
-        if (inPage.Except(blocks).ToList() is [_, ..] unknown)
+        if (inPage.Except([.. blocks, EnduranceBlock]).ToList() is [_, ..] unknown)
             throw new ArgumentException($"No part fills these blocks of {_page}: {string.Join(", ", unknown)}. Remove them.");
     }
 
@@ -29,6 +32,15 @@ internal sealed partial class Documents(string root)
     public void Write(Output output)
     {
         Check(output.Blocks.Keys);
+        var outdated = Directory.CreateDirectory(_files).GetFiles()
+            .Where(file => file.Extension is ".svg" or ".jsonl" && !output.Files.ContainsKey(file.Name)).ToList();
+        Update(output);
+        outdated.ForEach(static file => file.Delete());
+    }
+
+    /// <summary>Replaces the blocks and files that the output has, and keeps the others.</summary>
+    public void Update(Output output)
+    {
         var texts = output.Files.ToDictionary(file => Path.Combine(_files, file.Key), static file => file.Value);
         foreach (var document in (string[])[_page, _readme])
         {
@@ -38,13 +50,10 @@ internal sealed partial class Documents(string root)
                     : block.Value);
         }
 
-        var outdated = Directory.CreateDirectory(_files).GetFiles()
-            .Where(file => file.Extension is ".svg" or ".jsonl" && !output.Files.ContainsKey(file.Name)).ToList();
         foreach (var (path, text) in texts)
             File.WriteAllText($"{path}.new", text);
         foreach (var path in texts.Keys)
             File.Move($"{path}.new", path, overwrite: true);
-        outdated.ForEach(static file => file.Delete());
     }
 
     private static List<string> BlocksIn(string document) => File.Exists(document)

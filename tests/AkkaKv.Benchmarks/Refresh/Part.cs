@@ -2,7 +2,7 @@ namespace AkkaKv.Benchmarks.Refresh;
 
 /// <summary>One command of a refresh.</summary>
 /// <param name="Name">The name in messages.</param>
-/// <param name="BudgetSeconds">The time that the part may take on two cores. All budgets together must stay below 50 minutes.</param>
+/// <param name="BudgetSeconds">The time that the part may take on two cores. All budgets together must stay below an hour.</param>
 /// <param name="Arguments">The command and its options.</param>
 /// <param name="SmokeArguments">The same command at a size that only shows that it works.</param>
 /// <param name="Blocks">The blocks of the documents that it fills.</param>
@@ -34,6 +34,10 @@ internal sealed record Part(string Name, int BudgetSeconds, string Arguments, st
             "churn --seconds 15",
             "churn --keys 50000 --seconds 1 --cache-mib 16",
             "churn-sessions", "churn-hashes", "churn-cache", "churn-method", "churn-headline"),
+        new("tiering", 420,
+            "tiering --awake",
+            "tiering --data-mib 512 --warmup 0 --seconds 1 --awake",
+            "tiering"),
         new("connections", 50,
             "scale --only connections --seconds 2",
             "scale --only connections --sizes 100,10000 --warmup 0 --seconds 1",

@@ -12,8 +12,9 @@ internal static class RefreshCommand
 {
     public const string Help = """
         refresh [--resume DIRECTORY] [--root DIRECTORY] [--smoke]
-          Rewrites the tables and charts of docs/performance.md and README.md, in about 50 minutes on two cores.
-          Requires redis-server, valkey-server, garnet-server, etcd, chrt and taskset on the PATH. If a part fails, no document changes.
+          Rewrites the tables and charts of docs/performance.md and README.md, in under an hour on two cores.
+          Requires redis-server, valkey-server, garnet-server, kvrocks, etcd, chrt and taskset on the PATH.
+          If a part fails, no document changes.
           --resume takes the finished parts from the directory that a run has printed, and measures only the others.
           --root names another directory with README.md and docs. --smoke runs each part at a tiny size, and requires --root.
         """;
@@ -24,7 +25,7 @@ internal static class RefreshCommand
     /// <summary>The block that lists the command of each part.</summary>
     private const string CommandsBlock = "commands";
 
-    private static readonly Peer[] Peers = [Peer.Redis, Peer.Valkey, Peer.Garnet, Peer.Etcd];
+    private static readonly Peer[] Peers = [Peer.Redis, Peer.Valkey, Peer.Garnet, Peer.Kvrocks, Peer.Etcd];
 
     public static async Task<int> RunAsync(Flags flags)
     {

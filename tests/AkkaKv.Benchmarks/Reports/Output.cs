@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace AkkaKv.Benchmarks.Reports;
 
-/// <summary>What a command has produced for the documents. Only <c>refresh</c> writes it to them.</summary>
+/// <summary>What a command has produced for the documents. Only <c>refresh</c> and <c>--write</c> write it to them.</summary>
 internal sealed class Output
 {
     /// <summary>The directory of <see cref="Files"/>, relative to the page that links to them.</summary>

@@ -7,13 +7,16 @@ internal sealed class GarnetTarget : RedisTarget
 {
     public const string StoreName = "Garnet, one server";
 
+    /// <summary>The option with which Garnet keeps on disk what exceeds its memory.</summary>
+    public const string StorageTier = "--storage-tier";
+
     /// <summary>Garnet's documentation recommends this size for the hash index, which does not grow by default.</summary>
     private const int IndexBytesPerKey = 16;
 
+    private readonly bool _hasStorageTier;
+
     private GarnetTarget(string program, int port, string[] options)
-        : base(program, port, RedisMode.Durable, options)
-    {
-    }
+        : base(program, port, RedisMode.Durable, options) => _hasStorageTier = options.Contains(StorageTier);
 
     public override string Name => StoreName;
 
@@ -33,5 +36,6 @@ internal sealed class GarnetTarget : RedisTarget
     [
         "--aof", "--aof-commit-wait", "--device-type", "RandomAccess", "--aof-size-limit", "1g",
         "--checkpointdir", DataDirectory(server), "--recover",
+        .. _hasStorageTier ? ["--logdir", DataDirectory(server)] : Array.Empty<string>(),
     ];
 }

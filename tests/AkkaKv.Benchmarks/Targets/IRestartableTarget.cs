@@ -17,6 +17,10 @@ internal interface IRestartableTarget : IAsyncDisposable
 
     string DataDirectory(int server);
 
+    /// <summary>Returns the length of all files of a stopped server.</summary>
+    long DiskBytes(int server) =>
+        new DirectoryInfo(DataDirectory(server)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length);
+
     /// <summary>Sends SIGKILL, and waits for the end of the process.</summary>
     void Kill(int server);
 

@@ -17,7 +17,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
 
     private const string CommitIndex = "akkakv_commit_index";
 
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
+    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(30) };
 
     private readonly ProcessCluster _cluster;
     private readonly ConcurrentBag<KvClient>[] _idleClients;
@@ -26,7 +26,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
     /// <summary>The cached follower index. Finding it costs server CPU time, which would be charged to the next time slice.</summary>
     private int? _follower;
 
-    private LocalCluster(int basePort, string settings, int count, string? build)
+    private LocalCluster(int basePort, string settings, int count, string? build, Dictionary<string, string> environment)
     {
         _build = ServerBuild.In(build);
         Version = Machine.VersionOf(_build);
@@ -37,7 +37,11 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
         });
         _idleClients = [.. _cluster.Servers.Select(static _ => new ConcurrentBag<KvClient>())];
         foreach (var server in _cluster.Servers)
+        {
             server.Build = _build;
+            foreach (var (name, value) in environment)
+                server.Environment[name] = value;
+        }
     }
 
     /// <summary>The parent directory of all data directories.</summary>
@@ -63,9 +67,11 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
     /// <param name="settings">Additional lines for the akkakv section of the configuration.</param>
     /// <param name="count">The number of servers.</param>
     /// <param name="build">The directory of another server build, or null for the build under test.</param>
-    public static async Task<LocalCluster> StartAsync(int basePort, string settings = "", int count = 3, string? build = null)
+    /// <param name="environment">Additional environment variables for the servers.</param>
+    public static async Task<LocalCluster> StartAsync(
+        int basePort, string settings = "", int count = 3, string? build = null, Dictionary<string, string>? environment = null)
     {
-        var cluster = new LocalCluster(basePort, settings, count, build);
+        var cluster = new LocalCluster(basePort, settings, count, build, environment ?? []);
         try
         {
             await cluster._cluster.StartAllAsync().ConfigureAwait(false);

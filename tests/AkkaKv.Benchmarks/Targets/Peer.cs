@@ -10,6 +10,7 @@ internal sealed record Peer(string Name, string Program)
     public static readonly Peer Redis = new("Redis", "redis-server");
     public static readonly Peer Valkey = new("Valkey", "valkey-server");
     public static readonly Peer Garnet = new("Garnet", "garnet-server");
+    public static readonly Peer Kvrocks = new("Kvrocks", "kvrocks");
     public static readonly Peer Etcd = new("etcd", "etcd");
 
     /// <summary>The name and version of the installed program.</summary>
@@ -37,6 +38,6 @@ internal sealed record Peer(string Name, string Program)
         // Valkey's packages install a link named redis-server.
         var version = ChildProcess.TryRun(path, "--version").Output.Split('\n')[0];
         problem = $"{path} reports '{version}'. Put the directory of {Name} earlier on the PATH.";
-        return version.StartsWith(Name, StringComparison.Ordinal) ? path : null;
+        return version.StartsWith(Name, StringComparison.OrdinalIgnoreCase) ? path : null;
     }
 }
