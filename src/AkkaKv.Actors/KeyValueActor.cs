@@ -7,6 +7,8 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
+using AkkaKv.Storage.Snapshots;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
@@ -416,11 +418,16 @@ internal sealed class KeyValueActor : ReplicationShell
     private void Run<T>(Func<T> work, Func<T, object> success) =>
         Task.Run(work).PipeTo(Self, success: success, failure: failure => new Failed(failure));
 
-    // The state is still in memory, so damage in its files is repaired by a new snapshot.
+    // A file that cannot be read is replaced by a new snapshot.
     private void RunOutgoing<T>(SnapshotTransfer transfer, Func<T> work, Func<T, object> success) =>
         _snapshots!.Outgoing.Add(work, done => done.PipeTo(
             Self, success: success,
-            failure: failure => failure is DamagedDataException damage ? new TransferDamaged(transfer, damage) : new Failed(failure)));
+            failure: failure => failure switch
+            {
+                LostValuesException => new ReplicaCallback(replica => _own!.OnLostValues(replica, transfer)),
+                _ when Scrubber.AsDamage(failure) is { } damage => new TransferDamaged(transfer, damage),
+                _ => new Failed(failure),
+            }));
 
     // Received bytes may be corrupt and a full disk may be freed, so neither is fatal: the transfer is retried.
     private void RunIncoming<T>(SnapshotTransfer transfer, Func<T> work, Func<T, object> success) =>
@@ -445,7 +452,7 @@ internal sealed class KeyValueActor : ReplicationShell
 
         if (failure is TieringRequiredException)
             failure = new StorageRefusedException(failure.Message, failure);
-        base.Fail(failure is ColdValueException { IsDamage: true } ? new DamagedDataException(failure.Message, failure) : failure);
+        base.Fail(failure is ColdValueException unreadable ? OfflineValues.Translate(unreadable) : failure);
     }
 
     private static long RandomNonce() => 1 + (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & (long.MaxValue >> 1));

@@ -186,6 +186,12 @@ internal sealed class Replica : IReplicaView
     /// <inheritdoc cref="ValueRepair.Count"/>
     public int DamagedValues => _values.Count;
 
+    /// <inheritdoc cref="ValueRepair.AnyKey"/>
+    public string? DamagedKey => _values.AnyKey;
+
+    /// <summary>True if no value is known to be damaged, counting those that have only just been found.</summary>
+    public bool AreValuesIntact => _values.Count == 0 && State.Residency?.Values.Damage.IsEmpty != false;
+
     /// <summary>The last entry that all members have, as far as the leader has reported; zero if it has not.</summary>
     public LogIndex SlowestMember => _leader.SlowestMatch;
 
@@ -859,8 +865,8 @@ internal sealed class Replica : IReplicaView
     private bool StepBetweenEntries(Instant now)
     {
         if (IsExecutingLargeWork || State.IsMetadataOnly) return false;
-        var repairs = !IsDiverged && _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
-        return repairs | _applier.Gate.Residency.Step(State) | State.Compact() | StepDerivedState();
+        if (!IsDiverged) _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
+        return _applier.Gate.Residency.Step(State) | State.Compact() | StepDerivedState();
     }
 
     private Instant Wake(Instant now)

@@ -56,8 +56,10 @@ internal sealed class StorageFailureException : Exception
 
     internal bool IsMissing => ErrorNumber == NoSuchFile;
 
+    internal bool IsIoError => ErrorNumber == IoErrorNumber;
+
     /// <summary>True if a read failed with an I/O error.</summary>
-    internal bool IsUnreadable => ErrorNumber == IoErrorNumber && Operation == "pread";
+    internal bool IsUnreadable => IsIoError && Operation == "pread";
 
     /// <summary>
     /// Describes an errno value. ENOSPC is spelled out, because on Windows its number means "the printer is out of paper".

@@ -17,14 +17,14 @@ internal sealed class OwnSnapshots(
     ReplicaOptions options, SnapshotSchedule schedule, ReplicaStorage storage, LogWriter writer, SnapshotFiles files, IActorRef actor,
     ILoggingAdapter log)
 {
-    /// <summary>An incomplete scrub is repeated after the interval divided by this number.</summary>
+    /// <summary>The first scrub begins, and an incomplete one is repeated, after the interval divided by this number.</summary>
     private const int RetryDivisor = 24;
 
     /// <summary>Shrinking costs many writes, so it is repeated before its interval only if the data has fallen to this share.</summary>
     private const double ShrunkShare = 0.95;
     private static readonly TimeSpan ShrinkInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>The time between two warnings that a snapshot does not fit.</summary>
+    /// <summary>The time between two warnings that a snapshot does not fit, or cannot be sent.</summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The files that have been counted as damaged. Scrubs and transfers find them again until they are replaced.</summary>
@@ -36,10 +36,11 @@ internal sealed class OwnSnapshots(
     /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
     private LogIndex? _compactAt;
 
-    /// <summary>A start verifies all files, so the first scrub waits for a whole interval.</summary>
-    private Instant _scrubAt = options.Clock.Now + options.ScrubInterval;
+    /// <summary>A start verifies no cold value, and a server may be restarted more often than once per interval.</summary>
+    private Instant _scrubAt = options.Clock.Now + (options.ScrubInterval / RetryDivisor);
 
     private Instant _mayWarnAt = options.Clock.Now;
+    private Instant _mayReportLossAt = options.Clock.Now;
 
     /// <summary>When shrinking last began, and the size of the data then.</summary>
     private (Instant At, long Bytes) _shrunk = (Instant.LongAgo, 0);
@@ -59,6 +60,8 @@ internal sealed class OwnSnapshots(
             return;
         if (storage.SnapshotSize is { DataFiles: > 0 } current)
             schedule.OnCheckpointSize(size, current.OwnBytes);
+        if (replica.AreValuesIntact)
+            storage.Snapshots.ReplaceLostValues(storage.Log.Base.Index);
 
         // On a short disk, any change makes a snapshot due anyway.
         var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
@@ -117,6 +120,19 @@ internal sealed class OwnSnapshots(
         Report(damage);
     }
 
+    /// <summary>Ends a transfer of a snapshot that has lost values. The order or request for it is repeated.</summary>
+    public void OnLostValues(Replica replica, SnapshotTransfer transfer)
+    {
+        replica.OnSnapshotUnreadable(transfer);
+        _lastTransfers.Remove(transfer.Peer);
+        if (options.Clock.Now < _mayReportLossAt || replica.DamagedKey is not { } key)
+            return;
+        _mayReportLossAt = options.Clock.Now + WarningInterval;
+        log.Error(
+            "No snapshot is sent to other servers while {0} values are damaged here, such as that of the key '{1}'. Start a server "
+            + "that has them, which repairs them, or SET or DEL these keys", replica.DamagedValues, key);
+    }
+
     private void WaitForSpace(long bytes)
     {
         schedule.OnRequested(); // The snapshot stays due when the shortage ends.
@@ -168,6 +184,8 @@ internal sealed class OwnSnapshots(
     private void OnFailed(Exception failure)
     {
         log.Warning("Could not write a snapshot: {0}", failure.Message);
+        if (failure is ColdValueException)
+            schedule.OnRequested();
         schedule.OnFailed();
     }
 
@@ -196,7 +214,7 @@ internal sealed class OwnSnapshots(
 
     private void Report(DamagedDataException damage)
     {
-        log.Error("Found {0}. The next snapshot writes its content again from memory. Check the disk and the RAM", damage.Message);
+        log.Error("Found {0}. The next snapshot replaces the file. Check the disk and the RAM", damage.Message);
         if (_damaged.Add(damage.File))
             options.View.History = options.View.History with { DamagedFiles = options.View.History.DamagedFiles + 1 };
     }

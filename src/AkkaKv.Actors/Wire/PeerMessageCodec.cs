@@ -271,7 +271,7 @@ internal static class PeerMessageCodec
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),
         Message.RequestSnapshot m => writer.Index(m.AtLeast),
-        Message.RequestValue m => writer.Int64(m.Id).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
+        Message.RequestValue m => writer.Int64(m.Id).Index(m.TablesSince).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
         Message.ValueFound m => writer.Int64(m.Id).Block(m.Value),
         _ => throw new UnreachableException(),
     };
@@ -286,7 +286,7 @@ internal static class PeerMessageCodec
                 return new Message.RequestSnapshot(epoch, reader.Index());
             case MessageKind.RequestValue:
                 return new Message.RequestValue(
-                    epoch, reader.Int64(), reader.Index(), reader.Byte(), reader.Block().ToArray(), reader.Index());
+                    epoch, reader.Int64(), reader.Index(), reader.Index(), reader.Byte(), reader.Block().ToArray(), reader.Index());
             case MessageKind.ValueFound:
                 return new Message.ValueFound(epoch, reader.Int64(), reader.Block().ToArray());
             case MessageKind.SnapshotAcknowledged:

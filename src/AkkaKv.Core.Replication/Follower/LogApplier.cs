@@ -33,8 +33,8 @@ internal sealed class LogApplier(
     /// <summary>Why the state has been given up, and must be replaced by another server's; otherwise null.</summary>
     public ColdValueException? Failure { get; private set; }
 
-    /// <inheritdoc cref="StalledReadDetector.IsStalled"/>
-    public bool AreReadsStalled => values is not null && _stalls.IsStalled(values.Reads, values.RunningReads, clock.Now);
+    /// <inheritdoc cref="StalledReadDetector.IsStalled(long, int, Instant)"/>
+    public bool AreReadsStalled => values is not null && _stalls.IsStalled(values, clock.Now);
 
     public ServiceClock ServiceClock { get; } = new();
 

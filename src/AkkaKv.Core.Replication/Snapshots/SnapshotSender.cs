@@ -60,6 +60,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
         Invariant.Holds(length > 0);
         outgoing.Position = position;
         outgoing.Length = length;
+        outgoing.OpenedAt = now;
         OnProgress(outgoing, now);
     }
 
@@ -123,9 +124,11 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
         // The receiver reads a complete file back before it confirms the installation.
         var installation = outgoing.Acknowledged == outgoing.Length ? ReplicationSettings.SlowestTransfer(outgoing.Length) : TimeSpan.Zero;
 
-        // Repeated bytes are no progress, or a receiver that refuses each attempt would be sent the same snapshot for ever.
+        // Repeated bytes count for twice as long as they first took. A restarted receiver catches up within that time, and one that
+        // refuses each attempt is not sent the same snapshot for ever.
         if (outgoing.Acknowledged > outgoing.Furthest)
-            (outgoing.Furthest, outgoing.StallsAt) = (outgoing.Acknowledged, now + settings.TransferTimeout + installation);
+            (outgoing.Furthest, outgoing.RepeatsUntil) = (outgoing.Acknowledged, now + (2 * (now - outgoing.OpenedAt)));
+        if (now <= outgoing.RepeatsUntil) outgoing.StallsAt = now + settings.TransferTimeout + installation;
         outgoing.RetryAt = now + settings.RetryInterval;
         ReadChunks(outgoing);
     }
@@ -183,6 +186,10 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
         public long Next { get; set; }
 
         public Instant RetryAt { get; set; } = Instant.Never;
+
+        public Instant OpenedAt { get; set; }
+
+        public Instant RepeatsUntil { get; set; }
 
         public Instant StallsAt { get; set; }
     }

@@ -168,6 +168,11 @@ internal class IndexMaintainer : DerivedState
         UpdateRoom();
     }
 
+    public override void Reset()
+    {
+        foreach (var listed in Catalog.All) StartOver(listed.Index);
+    }
+
     public override void Close()
     {
         _limits?.Heap.Report(HeapShare.Indexing, 0);

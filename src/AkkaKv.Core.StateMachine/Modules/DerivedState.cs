@@ -46,6 +46,11 @@ internal class DerivedState
     {
     }
 
+    /// <summary>Forgets what has been derived, because a key has changed unobserved. Called between entries.</summary>
+    public virtual void Reset()
+    {
+    }
+
     /// <summary>Releases what has been counted in the heap's table, because the state is being replaced.</summary>
     public virtual void Close()
     {

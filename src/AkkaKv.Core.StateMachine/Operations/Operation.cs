@@ -287,6 +287,8 @@ internal abstract class Operation : CommandSpec
         else if (x.IsInLog && x.Log.Loads.IsLimited) x.Log.Loads.Run(this, ref x);
         else Run(ref x);
         x.Budget.EndCommand();
+        if (x.IsInLog && x.Log.Databases.Observers.OnCommand is { } observer && !x.Budget.IsRefused)
+            observer(this, x.Arguments, x.Keyspace.Table);
         if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);
     }
 

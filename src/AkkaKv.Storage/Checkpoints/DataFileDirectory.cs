@@ -17,6 +17,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     private readonly Lock _lock = new();
     private readonly Dictionary<DataFileId, int> _holds = [];
     private readonly HashSet<DataFileId> _damaged = [];
+    private readonly HashSet<DataFileId> _preserved = [];
     private long _temporaries;
 
     public IFileSystem Files => files;
@@ -25,6 +26,8 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
 
     /// <summary>Null unless the server has tiering.</summary>
     public ValueStore? Values { get; set; }
+
+    public ReadRetries Retries { get; set; } = new();
 
     /// <summary>The durations of <see cref="Read"/>.</summary>
     public Histogram ReadTimes { get; } = new();
@@ -68,6 +71,11 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
             if (_holds.ContainsKey(id)) _damaged.Add(id);
     }
 
+    public void Preserve(DataFileId id)
+    {
+        lock (_lock) _preserved.Add(id);
+    }
+
     public bool Contains(DataFileId id)
     {
         lock (_lock) return _holds.ContainsKey(id);
@@ -91,7 +99,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         foreach (var id in unused)
         {
             lock (_namesLock)
-                if (TryForget(id)) files.DeleteIfPresent(FileNames.DataFile(id));
+                if (TryForget(id) && !TrySetAside(id)) files.DeleteIfPresent(FileNames.DataFile(id));
         }
     }
 
@@ -110,24 +118,52 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         lock (_lock) _holds[id]--;
     }
 
+    public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
+    {
+        TimeSpan? failingSince = null;
+        while (true)
+        {
+            try
+            {
+                ReadOnce(id, offset, destination, bypassesCache: isRetry);
+                return;
+            }
+            catch (StorageFailureException failure)
+            {
+                if (isRetry) failingSince ??= Retries.Now;
+                Retries.WaitOrThrow(id, offset, failure, failingSince);
+            }
+        }
+    }
+
     /// <summary>Opens the file for each read, because a large store has more files than the process has descriptors.</summary>
-    public void Read(DataFileId id, long offset, Span<byte> destination)
+    private void ReadOnce(DataFileId id, long offset, Span<byte> destination, bool bypassesCache)
     {
         var started = Stopwatch.GetTimestamp();
         try
         {
             using var file = files.Open(FileNames.DataFile(id));
+            if (bypassesCache) file.DropCache();
             if (file.Read(offset, destination) < destination.Length) throw new SnapshotDamagedException(offset, "the file is truncated");
-        }
-        catch (StorageFailureException failure)
-        {
-            throw failure.IsUnreadable || failure.IsMissing
-                ? new SnapshotDamagedException(offset, failure.Message)
-                : new IOException(failure.Message, failure);
         }
         finally
         {
             ReadTimes.Add((long)Stopwatch.GetElapsedTime(started).TotalNanoseconds, times: 1);
+        }
+    }
+
+    private bool TrySetAside(DataFileId id)
+    {
+        lock (_lock)
+            if (!_preserved.Remove(id)) return false;
+        try
+        {
+            reserve.RunWithReserve(() => files.Rename(FileNames.DataFile(id), FileNames.SetAside(id)));
+            return true;
+        }
+        catch (StorageFailureException failure) when (failure.IsMissing || failure.IsDiskFull)
+        {
+            return false;
         }
     }
 
@@ -137,6 +173,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         {
             if (_holds.GetValueOrDefault(id) > 0) return false;
             _damaged.Remove(id);
+            Retries.Forget(id);
             return _holds.Remove(id);
         }
     }

@@ -69,10 +69,10 @@ internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
     }
 
     /// <summary>A read of the temporary file may reach beyond the last value. Each value has a checksum.</summary>
-    public void Read(DataFileId id, long offset, Span<byte> destination)
+    public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
     {
         if (id.Checkpoint == LogIndex.End) RandomAccess.Read(_temporary!.SafeFileHandle, destination, (long)id.Hash + offset);
-        else _directory.Read(id, offset, destination);
+        else _directory.Read(id, offset, destination, isRetry);
     }
 
     public void Dispose() => _temporary?.Dispose();

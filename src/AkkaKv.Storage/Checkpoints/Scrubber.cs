@@ -42,7 +42,7 @@ internal sealed class Scrubber(ReplicaStorage storage, Action<DamagedDataExcepti
     }
 
     /// <summary>A file that cannot be read must not stop the server, whose memory may have the only intact copy.</summary>
-    private static DamagedDataException? AsDamage(Exception failure) =>
+    public static DamagedDataException? AsDamage(Exception failure) =>
         failure is StorageFailureException call ? new DamagedDataException(call.File, 0, call.Message) : failure as DamagedDataException;
 
     /// <summary>The manifest is closed before its files are read, because an open one keeps the log after it on disk.</summary>

@@ -7,6 +7,9 @@ namespace AkkaKv.Storage.Salvage;
 /// <param name="Database">The number that the table had when the key was found.</param>
 internal sealed record LostKey(int Database, KeyTable Table, byte[] Key)
 {
+    /// <summary>True if a later command has set or deleted the whole key, so that it no longer depends on the lost value.</summary>
+    public bool IsOverwritten { get; set; }
+
     /// <summary>Reads all cold values of a state.</summary>
     /// <exception cref="ColdValueException">A read has failed for another reason than damage.</exception>
     public static IEnumerable<LostKey> FindAll(KeyValueState state) =>
@@ -27,10 +30,11 @@ internal sealed record LostKey(int Database, KeyTable Table, byte[] Key)
         var (database, table) = state.Tables.FirstOrDefault(found => found.Table == Table);
         if (table?.FindStored(Key, table.Hash(Key)) is not { } item) return;
 
-        // A search index would read the value.
+        // A search index would read the value, so it is built again instead.
         (var observer, table.Observer) = (table.Observer, null);
         state.OpenForRestore(database).Drop(item);
         table.Observer = observer;
+        if (observer is not null) state.Derived.Reset();
     }
 
     private static bool IsDamaged(ColdItem item)

@@ -131,6 +131,16 @@ internal sealed class SnapshotDirectory
         lock (_lock) _complete.GetValueOrDefault(index)?.IsDamaged = true;
     }
 
+    /// <summary>
+    /// Has a snapshot's files with lost values replaced, so that it can be sent again. Called while no value is known to be damaged. If
+    /// there were more than could be listed, that checkpoint finds the next ones.
+    /// </summary>
+    internal void ReplaceLostValues(LogIndex index)
+    {
+        lock (_lock)
+            foreach (var id in _complete.GetValueOrDefault(index.Value)?.WithLostValues ?? []) DataFiles.MarkDamaged(id);
+    }
+
     /// <summary>Returns true if a snapshot or one of its data files is known to be damaged.</summary>
     internal bool IsDamaged(LogIndex index)
     {
@@ -232,7 +242,11 @@ internal sealed class SnapshotDirectory
     private void Register(LogIndex index, long length, IReadOnlyList<DataFile> files, long writtenBytes, bool isFreshImport)
     {
         var size = new SnapshotSize(length, files.Count, files.Sum(static file => file.Length), writtenBytes);
-        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id))) { IsFreshImport = isFreshImport };
+        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id)))
+        {
+            IsFreshImport = isFreshImport,
+            WithLostValues = [.. files.Where(static file => file.HasLostValues).Select(static file => file.Id)],
+        };
         lock (_lock)
         {
             if (_complete.TryGetValue(index.Value, out var replaced)) _heldUntilSync.Add(replaced.Files);
@@ -286,6 +300,8 @@ internal sealed class SnapshotDirectory
 
         /// <summary>True if it was received, and no other snapshot had its index.</summary>
         public bool IsFreshImport { get; init; }
+
+        public required DataFileId[] WithLostValues { get; init; }
 
         public bool IsDamaged { get; set; }
     }

@@ -24,13 +24,13 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
     /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
     public static void Run(string directory, BackupLocation? backup, string? until, BackupLocation target, TextWriter output)
     {
-        _ = RecoveryPoint.Parse(until); // A mistyped option is reported before the log is read.
+        var end = RecoveryPoint.Parse(until) with { Text = until }; // A mistyped option is reported before the log is read.
         if (!Directory.Exists(directory))
             throw new StorageRefusedException($"{directory} is not a directory");
         using var storage = OfflineStorage.Open(LocalFiles.In(directory));
         try
         {
-            new PointInTimeBackup(storage).Write(directory, backup, until, target, output);
+            new PointInTimeBackup(storage).Write(directory, backup, end, target, output);
         }
         catch (ColdValueException failure)
         {
@@ -39,12 +39,11 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
     }
 
     /// <summary>Does the work of <see cref="Run"/> on the open storage.</summary>
-    public void Write(string directory, BackupLocation? backup, string? until, BackupLocation target, TextWriter output)
+    public void Write(string directory, BackupLocation? backup, RecoveryPoint end, BackupLocation target, TextWriter output)
     {
-        var end = RecoveryPoint.Parse(until);
         var state = LoadBase(directory, backup);
         if (end.IsForeignTo(state))
-            throw new IOException($"--until: {until} is the id of a change in another cluster than that of {directory}.");
+            throw new IOException($"--until: {end.Text} is the id of a change in another cluster than that of {directory}.");
         if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
         {
             throw new IOException(
@@ -70,7 +69,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
         {
             var last = new ChangeIds(state).ToId(state.Outcomes.Last with { Index = next.Index });
             output.WriteLine(
-                $"The change {until} is excluded too: its entry has later changes, up to {last}, and is "
+                $"The change {end.Text} is excluded too: its entry has later changes, up to {last}, and is "
                 + $"applied as a whole. --until {end.Index} includes all of them.");
         }
     }

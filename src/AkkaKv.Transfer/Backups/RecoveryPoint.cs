@@ -9,6 +9,9 @@ namespace AkkaKv.Transfer;
 /// <param name="IdPart">The second part of an id, which names the last command within the entry at <paramref name="Index"/>.</param>
 internal readonly record struct RecoveryPoint(long Index = long.MaxValue, long Timestamp = long.MaxValue, ulong? IdPart = null)
 {
+    /// <summary>The option as it was given, for messages.</summary>
+    public string? Text { get; init; }
+
     /// <param name="text">Null for the end of the log.</param>
     /// <exception cref="IOException">The text has none of the forms.</exception>
     public static RecoveryPoint Parse(string? text) => text?.Split('-') switch

@@ -80,6 +80,20 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_long_transfer_survives_a_late_restart_of_its_receiver()
+    {
+        var sender = Sending(length: 1_000);
+        foreach (var offset in Enumerable.Range(0, 100).Concat(Enumerable.Range(0, 100)))
+        {
+            Acknowledge(sender, 10 * offset);
+            _now += _settings.TransferTimeout / 10;
+            sender.Tick(_now, Position.Index, isLogBlocked: false);
+        }
+
+        Assert.DoesNotContain(new Effect.CloseSnapshot(AtSender), _sent.Effects);
+    }
+
+    [Fact]
     public void A_transfer_that_is_opened_twice_ends_and_reads_nothing_more()
     {
         var sender = Sending();

@@ -72,7 +72,7 @@ public sealed class CheckpointTests : ProcessTestBase
         Directory.Delete(lost.DataDirectory, recursive: true);
 
         await StartAndCompareAsync(lost);
-        var sender = cluster.Others(lost).First(static server => server.LogLinesWith("again from memory").Length > 0);
+        var sender = cluster.Others(lost).First(static server => server.LogLinesWith("replaces the file").Length > 0);
         Assert.Equal(FilesOf(sender, "data-*").Select(Path.GetFileName).Order(), FilesOf(lost, "data-*").Select(Path.GetFileName).Order());
     }
 

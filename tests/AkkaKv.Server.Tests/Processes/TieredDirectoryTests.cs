@@ -38,7 +38,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         {
             using var storage = OfflineStorage.Open(LocalFiles.In(Server.DataDirectory));
             storage.Values.ResidentBytesMax = 100_000;
-            new PointInTimeBackup(storage).Write(Server.DataDirectory, from, until: "9999-01-01T00:00:00", BackupAt(name), Output);
+            new PointInTimeBackup(storage).Write(Server.DataDirectory, from, RecoveryPoint.Parse("9999-01-01"), BackupAt(name), Output);
             Assert.InRange(storage.Values.Store.Reads, Keys - 50, Keys + 50);
             Assert.Equal(HashesOf("online"), HashesOf(name));
         }
@@ -49,8 +49,10 @@ public sealed class TieredDirectoryTests : ProcessTestBase
     {
         await FillAsync();
         Write(["SET", "key2", "new"], ["APPEND", "key0", "x"], ["HSET", "doc", "more", "x"], ["SET", "later", "1"]);
+        Write(["APPEND", "key4", "x"], ["SET", "key4", "new"], ["APPEND", "key4", "er"], ["SET", "key0", "wrong", "NX"]);
+        Write(["APPEND", "key5", "x"], ["EVAL", "redis.call('del', KEYS[1]) redis.call('incr', KEYS[1])", "1", "key5"]);
         Server.Kill();
-        Damage(0, 1, 2, Keys);
+        Damage(0, 1, 2, 4, 5, Keys);
 
         await RunAsync(Recover, ExitCode.DamagedData, "--salvage");
         Assert.Empty(Directory.GetDirectories(Server.DataDirectory, "before-*"));
@@ -60,7 +62,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         await Cluster.StartAllAsync();
         using var client = Server.Connect();
         Assert.Equal([":0", ":3", ":1", $":{Keys - 1}"], client.Ask("EXISTS key0 key1 doc", "STRLEN key2", "EXISTS later", "DBSIZE"));
-        Assert.Equal(ValueOf(3), Server.Ask("GET key3"));
+        Assert.Equal((ValueOf(3), "newer", "1"), (Server.Ask("GET key3"), Server.Ask("GET key4"), Server.Ask("GET key5")));
     }
 
     [Fact]

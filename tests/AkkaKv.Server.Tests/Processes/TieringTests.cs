@@ -39,13 +39,39 @@ public sealed class TieringTests : ProcessTestBase
     }
 
     [Fact]
+    public async Task A_rebuild_waits_until_the_sender_has_repaired_a_value_that_nobody_has_read()
+    {
+        var cluster = NewCluster(3, Settings);
+        await cluster.StartAllAsync();
+        var leader = await cluster.LeaderAsync();
+        var (wiped, other) = (cluster.Others(leader).First(), cluster.Others(leader).Last());
+        await FillAsync(leader);
+        await other.Process.WaitForOutputAsync("The requested snapshot is written");
+
+        // Most of these values are cold. The other follower may be the sender too.
+        await DamageAsync(leader, [.. Enumerable.Range(0, 20)]);
+        await DamageAsync(other, [.. Enumerable.Range(20, 20)]);
+        wiped.Kill();
+        Directory.Delete(wiped.DataDirectory, recursive: true);
+        wiped.Start();
+        await cluster.WaitUntilReadyAsync();
+
+        AssertValues(wiped, firstKey: 0);
+        Assert.Empty(wiped.LogLinesWith("values are damaged"));
+        AssertValues(cluster.Others(wiped).First(static server => server.LogLinesWith("values are damaged").Length > 0), firstKey: 0);
+    }
+
+    [Fact]
     public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_when_values_are_lost()
     {
-        var server = await StartServerAsync($"{Settings}, scrub-interval = 1s");
+        var cluster = NewCluster(1, $"{Settings}, scrub-interval = 24s");
+        await cluster.StartAllAsync();
+        var server = cluster[1];
         await FillAsync(server);
 
         var files = await RestartWithDamageAsync(server, 0, 1);
-        await Wait.UntilAsync(() => !files.Exists(File.Exists));
+        await Wait.UntilAsync(() => !files.Exists(File.Exists), timeout: TimeSpan.FromSeconds(20));
+        Assert.NotEmpty(Directory.GetFiles(server.DataDirectory, "unreadable-*"));
         await RestartWithDamageAsync(server);
 
         using var client = server.Connect();
@@ -58,6 +84,10 @@ public sealed class TieringTests : ProcessTestBase
         server.Ask("APPEND key2 x");
         Assert.Equal(3, await server.WaitForExitAsync());
         Assert.NotEmpty(server.LogLinesWith("the key 'key2' cannot be read"));
+        Assert.NotEmpty(server.LogLinesWith("akkakv recover --salvage"));
+        await RunAsync(["recover", "--salvage", "--data", server.DataDirectory, "--config", cluster.ConfigFile, "--yes"], 0, "'key2'");
+        await cluster.StartAllAsync();
+        AssertValues(server, firstKey: 3);
     }
 
     private static string ValueOf(int key) => $"<{key}>".PadRight(2_000 + (key * 7 % 4_000), '.');
@@ -82,19 +112,25 @@ public sealed class TieringTests : ProcessTestBase
     private static async Task<List<string>> RestartWithDamageAsync(ServerUnderTest server, params int[] keys)
     {
         server.Kill();
+        var damaged = await DamageAsync(server, keys);
+        server.Start();
+        await server.WaitUntilReadyAsync();
+        return damaged;
+    }
+
+    private static async Task<List<string>> DamageAsync(ServerUnderTest server, int[] keys)
+    {
         var damaged = new List<string>();
         foreach (var path in Directory.GetFiles(server.DataDirectory, "data-*"))
         {
             var bytes = await File.ReadAllBytesAsync(path);
             var offsets = keys.Select(key => bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(ValueOf(key)))).ToList();
             if (offsets.RemoveAll(static offset => offset < 0) == keys.Length) continue;
-            offsets.ForEach(offset => bytes[offset + 100] ^= 1);
-            await File.WriteAllBytesAsync(path, bytes);
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            offsets.ForEach(offset => RandomAccess.Write(file, "/"u8, offset + 100));
             damaged.Add(path);
         }
 
-        server.Start();
-        await server.WaitUntilReadyAsync();
         return damaged;
     }
 }

@@ -30,6 +30,9 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     /// <summary>The number of states that were given up, because an entry needed a damaged value.</summary>
     public int UnreadableStates { get; private set; }
 
+    /// <inheritdoc cref="SimulatedDataFiles.SkipsRetries"/>
+    public bool SkipsRetries { get; set; }
+
     /// <summary>Only one disk damages values, so that an intact copy always exists.</summary>
     private bool IsVictim => cluster.Plan.DamagesValues && server.Id.Ordinal == 0;
 
@@ -84,12 +87,18 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     {
         Repairs += replica.Ready.Notices.Count(static notice => notice is Notice.ValuesRepaired);
         UnreadableStates += replica.Ready.Notices.Count(static notice => notice is Notice.StateUnreadable);
+        if (!IsVictim && UnreadableStates + replica.DamagedValues > 0)
+            throw new SafetyViolationException($"R38: {server.Id} has lost a value, although its disk is intact");
         if (replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false, Residency: { } residency } }) return;
         if (Mode == TieringMode.DropsSome && random.Chance(0.1)) residency.Step(bytesMax: 0);
         if (!IsVictim || cluster.IsHealed || !random.Chance(0.01)) return;
         if (StubsOf(replica.State) is not { Count: > 0 } stubs) return;
         var stub = stubs[random.Next(stubs.Count)];
         _damaged.Add((stub.Address.File.Id, stub.Address.Offset));
+
+        // A read or a scrub may find the damage before a write does.
+        if (random.Chance(0.3)) residency.Values.Prefetch(stub);
+        if (random.Chance(0.3)) residency.Values.Files.MarkDamaged(stub.Address.File.Id);
         cluster.Trace.Log($"the value of {System.Text.Encoding.ASCII.GetString(stub.Key)} is damaged at {server.Id}");
     }
 
@@ -102,10 +111,15 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     }
 
     private ValueStore CreateStore(IDataFiles files) =>
-        new(new SimulatedDataFiles(files, server.Disk) { Corrupts = OnRead }, this, Mode == TieringMode.DropsAll ? 0 : 4_000)
+        new(
+            new SimulatedDataFiles(files, server.Disk) { Corrupts = OnRead, DrawErrors = DrawErrors, SkipsRetries = SkipsRetries }, this,
+            Mode == TieringMode.DropsAll ? 0 : 4_000)
         {
             SeparatesShortValues = true,
         };
+
+    /// <summary>If the plan damages values, all disks also have errors that pass.</summary>
+    private int DrawErrors() => cluster.Plan.DamagesValues && random.Chance(0.05) ? 2 : 0;
 
     private bool OnRead(DataFileId file, long offset) => IsOnReplicaThread
         ? throw new SafetyViolationException($"R38: the replica's thread of {server.Id} reads a data file")

@@ -1,3 +1,4 @@
+using AkkaKv.Core.State;
 using AkkaKv.Simulation.Shards;
 using AkkaKv.Simulation.World;
 
@@ -46,6 +47,14 @@ public sealed class TieringScheduleTests
 
         Assert.True(repairs > 5 && states > 1, $"Too little coverage: {repairs} repairs of values, {states} replaced states");
     }
+
+    [Fact]
+    public void Mutant_that_does_not_wait_for_an_error_to_pass_is_caught() => Assert.Contains(Enumerable.Range(1, 20), static seed =>
+    {
+        var cluster = Schedules.Create((ulong)seed, new() { DamagedValues = true });
+        foreach (var server in cluster.Servers) server.Tiering.SkipsRetries = true;
+        return Schedules.Run(cluster) is ColdValueException { IsDamage: false };
+    });
 
     [Fact]
     public void Cold_keys_survive_moves()

@@ -123,9 +123,17 @@ internal sealed partial class SimulatedServer
         if (position != LogPosition.Start && open.AtLeast <= position.Index)
         {
             if (_readers.ContainsKey(open.Transfer)) return;
-            var reader = new SnapshotExport(_storage.Snapshots.Open(position));
-            _readers.Add(open.Transfer, reader);
-            PostToReplica(() => replica.OnSnapshotOpened(open.Transfer, position, reader.Length));
+            try
+            {
+                var reader = new SnapshotExport(_storage.Snapshots.Open(position));
+                _readers.Add(open.Transfer, reader);
+                PostToReplica(() => replica.OnSnapshotOpened(open.Transfer, position, reader.Length));
+            }
+            catch (LostValuesException)
+            {
+                PostToReplica(() => replica.OnSnapshotUnreadable(open.Transfer));
+            }
+
             return;
         }
 
@@ -178,6 +186,8 @@ internal sealed partial class SimulatedServer
             _storage!.Budget.State = (replica.State.Size, replica.State.AppliedIndex);
         if (_storage!.Budget.IsUpdateDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
+        if (replica.AreValuesIntact) _storage.Snapshots.ReplaceLostValues(_storage.Log.Base.Index);
+        if (_storage.IsSnapshotDamaged) BeginSnapshot(replica);
 
         // The server that drops everything always wants one. That is slow, and only needed under a memory limit.
         var isLimited = _cluster.Plan is not { MemoryBytesMax: 0, SmallHeapBytes: 0, ChangesSettings: false };
@@ -194,7 +204,7 @@ internal sealed partial class SimulatedServer
     {
         if (replica.State.IsMetadataOnly || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
         if (replica.IsExecutingLargeWork || _storage!.Checkpoints.IsBusy || replica.State.Residency?.IsSettled == false) return;
-        var isAwaited = replica.WantsCheckpoint || (replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short);
+        var isAwaited = replica.WantsCheckpoint || _storage.IsSnapshotDamaged || (replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short);
         if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !isAwaited) return;
         Tiering.TryRead(() => _cluster.SnapshotContents.OnBegun(replica.State));
         var snapshot = _storage.Checkpoints.Begin(replica.State);

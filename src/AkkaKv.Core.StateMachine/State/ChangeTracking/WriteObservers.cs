@@ -1,3 +1,6 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -16,6 +19,9 @@ internal interface IWriteObserver
     void OnReplace(int database);
 }
 
+/// <summary>Sees a command of the log that has run on a table, also inside a script or a transaction.</summary>
+internal delegate void CommandObserver(Operation operation, RequestArguments arguments, KeyTable table);
+
 /// <summary>The observers of one set of <see cref="Databases"/>. An observer may remove itself while it is called.</summary>
 internal sealed class WriteObservers(params IWriteObserver[] observers)
 {
@@ -26,6 +32,9 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
 
     /// <summary>Set when all keys of a database are replaced. The owner resets it.</summary>
     public bool HasReplaced { get; set; }
+
+    /// <summary>Null unless the log is being salvaged.</summary>
+    public CommandObserver? OnCommand { get; set; }
 
     public void Add(IWriteObserver observer) => _observers = [.. _observers, observer];
 

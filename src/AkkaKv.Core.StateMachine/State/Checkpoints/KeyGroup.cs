@@ -54,6 +54,9 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     /// <summary>The share of <see cref="Length"/> that the live items have.</summary>
     public long LiveLength => Length - (long)((double)DeadBytes / ItemBytes * Length);
 
+    /// <summary>True if any item, live or dead, <see cref="ValueAddress.IsLost"/>.</summary>
+    private bool HasLostItems => ValueOffsets.AsSpan().ContainsAnyInRange(int.MinValue, -1);
+
     public bool IsLive(int entry) => entry / 8 < _live.Length && (_live[entry / 8] & (1 << (entry % 8))) != 0;
 
     public override void Change(in KeySize key, int entry, int sign)
@@ -69,7 +72,8 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     {
         var live = new byte[DataFile.BitmapBytesOf(ItemCount)];
         _live.AsSpan(0, Math.Min(_live.Length, live.Length)).CopyTo(live);
-        return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live);
+        var hasLostValues = HasLostItems && ValueOffsets.Where((offset, entry) => offset < 0 && IsLive(entry)).Any();
+        return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live) { HasLostValues = hasLostValues };
     }
 
     /// <summary>Describes the file for the checkpoint that has written it, in which all of its items are live.</summary>
@@ -78,6 +82,6 @@ internal sealed class FileGroup(ushort number) : KeyGroup
         var file = Describe(database);
         Array.Fill(file.Live, byte.MaxValue);
         file.Live[^1] >>= (8 * file.Live.Length) - ItemCount;
-        return file;
+        return file with { HasLostValues = HasLostItems };
     }
 }

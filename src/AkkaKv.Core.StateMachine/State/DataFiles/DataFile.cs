@@ -23,6 +23,12 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
 
     private const int FieldBytes = 1 + 8 + 8 + 8 + 8 + 4 + 8;
 
+    /// <summary>The bit of the encoded count that stands for <see cref="HasLostValues"/>.</summary>
+    private const int LostFlag = 1 << 30;
+
+    /// <summary>True if the file has only the key of a live item. Such a checkpoint never leaves its server (rule R38).</summary>
+    public bool HasLostValues { get; init; }
+
     public int LiveCount => Live.Sum(static bits => BitOperations.PopCount(bits));
 
     public static int BitmapBytesOf(int count) => (count + 7) / 8;
@@ -34,9 +40,10 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
         var database = payload.TakeByte();
         var id = new DataFileId(new LogIndex(payload.TakeInt64()), (ulong)payload.TakeInt64());
         var (length, keysOffset, count, itemBytes) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt32(), payload.TakeInt64());
+        (var hasLostValues, count) = ((count & LostFlag) != 0, count & ~LostFlag);
         if (id.Checkpoint < LogIndex.Zero || keysOffset <= 0 || keysOffset > length) return false;
         if (count is <= 0 or > CountMax || payload.Length != BitmapBytesOf(count)) return false;
-        file = new DataFile(database, id, length, keysOffset, count, itemBytes, payload.ToArray());
+        file = new DataFile(database, id, length, keysOffset, count, itemBytes, payload.ToArray()) { HasLostValues = hasLostValues };
         return true;
     }
 
@@ -49,7 +56,7 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
         block.PutInt64((long)Id.Hash);
         block.PutInt64(Length);
         block.PutInt64(KeysOffset);
-        block.PutInt32(Count);
+        block.PutInt32(HasLostValues ? Count | LostFlag : Count);
         block.PutInt64(ItemBytes);
         block.Put(Live);
     }

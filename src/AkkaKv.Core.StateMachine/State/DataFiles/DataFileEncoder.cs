@@ -61,6 +61,7 @@ internal sealed class DataFileEncoder
         }
         catch (ColdValueException failure) when (failure.IsDamage)
         {
+            if (!item.Address.IsLost) item.Address.File.Store.Files.Preserve(item.Address.File.Id);
             return item;
         }
     }

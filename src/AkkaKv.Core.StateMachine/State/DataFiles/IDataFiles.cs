@@ -13,8 +13,14 @@ internal interface IDataFiles
     /// <summary>Has the next checkpoint replace a file.</summary>
     void MarkDamaged(DataFileId id);
 
+    /// <summary>Has a file set aside instead of deleted, because it may have the only copy of a value.</summary>
+    void Preserve(DataFileId id)
+    {
+    }
+
     /// <summary>Fills a span from a retained file.</summary>
-    /// <exception cref="SnapshotDamagedException">The file is missing, truncated or unreadable there.</exception>
-    /// <exception cref="IOException">The read has failed for another reason.</exception>
-    void Read(DataFileId id, long offset, Span<byte> destination);
+    /// <param name="isRetry">True to bypass caches, and to wait for a bounded time until an error has passed.</param>
+    /// <exception cref="SnapshotDamagedException">The file is truncated, or has stayed missing or unreadable.</exception>
+    /// <exception cref="IOException">The read has failed, but a later one may succeed.</exception>
+    void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry);
 }

@@ -9,6 +9,8 @@ internal sealed class DamagedValues
     private readonly Lock _lock = new();
     private volatile List<ColdItem>? _found;
 
+    public bool IsEmpty => _found is null;
+
     public void Add(ColdItem item)
     {
         lock (_lock)

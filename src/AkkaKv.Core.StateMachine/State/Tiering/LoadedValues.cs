@@ -63,7 +63,7 @@ internal sealed class LoadedValues(ValueStore store)
             if (_isCancelled) return;
             var number = Interlocked.Increment(ref taken) - 1;
             loads[number].Run(isMiss: !isForLog);
-            store.OnAccessed(loads[number].Item);
+            store.OnAccessed(loads[number].Item, loads[number].Value);
             if (number + ParallelMax < loads.Count) store.Readers.Start(RunNext, isForLog);
             if (Interlocked.Decrement(ref _pending) == 0) onLoaded();
         }

@@ -31,7 +31,7 @@ internal sealed class ValueLoad(ColdItem item)
             if (isMiss && _value is null && _failure is null) item.Address.File.Store.CountMiss();
             try
             {
-                if (_failure is null) _value ??= item.Address.File.Store.Read(item);
+                if (_failure is null) _value ??= item.Address.File.Store.ReadWithoutWaiting(item);
             }
             catch (ColdValueException failure)
             {

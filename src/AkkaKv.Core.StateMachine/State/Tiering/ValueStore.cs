@@ -15,6 +15,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private readonly Dictionary<ValueAddress, ValueLoad> _cache = [];
     private readonly Queue<ValueAddress> _oldestFirst = new();
     private readonly Queue<ColdItem> _accessed = new();
+
+    /// <summary>The largest value that waits for promotion. The next load may push it out of the cache, however busy it is.</summary>
+    private (ColdItem Item, Item Value)? _largestAccessed;
     private volatile LoadedValues? _forEntry;
     private volatile bool _awaitsCheckpoint;
     private long _cacheBytes;
@@ -24,6 +27,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private long _unannouncedLoads;
     private int _runningReads;
     private int _prefetches;
+    private int _retries;
+    private long _retryPeriods;
+    private int _probes;
 
     public IDataFiles Files => files;
 
@@ -54,6 +60,9 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>The part of <see cref="Reads"/> that has not ended.</summary>
     public int RunningReads => Volatile.Read(ref _runningReads);
 
+    /// <summary>While some work waits for a failed read to be repeated, a number that identifies that period; otherwise null.</summary>
+    public long? RetryPeriod => Volatile.Read(ref _retries) > 0 ? Volatile.Read(ref _retryPeriods) : null;
+
     /// <summary>The number of lookups that may have waited for the disk, because their value was not loaded in advance.</summary>
     public long UnannouncedLoads => Volatile.Read(ref _unannouncedLoads);
 
@@ -73,15 +82,15 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     public void OnCheckpointWritten() => Interlocked.Increment(ref _checkpoints);
 
     /// <summary>Returns a value for a command, from memory or else from the disk.</summary>
-    /// <inheritdoc cref="Read" path="/exception"/>
+    /// <inheritdoc cref="Read(ColdItem)" path="/exception"/>
     public Item Load(ColdItem item)
     {
         if (ForEntry?.ValueAt(item.Address) is { } value) return value;
         Interlocked.Increment(ref _unannouncedLoads);
         var load = Share(item);
         load.Run();
-        OnAccessed(item);
-        return load.Value ?? throw load.Failure!;
+        OnAccessed(item, load.Value);
+        return load.Value ?? (load.Failure!.IsDamage ? throw load.Failure : Read(item));
     }
 
     /// <summary>Returns the load of a value if it has succeeded and is still kept; otherwise null.</summary>
@@ -90,7 +99,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
         lock (_lock)
         {
             if (_cache.GetValueOrDefault(item.Address) is not { Value: not null } load) return null;
-            OnAccessed(item);
+            OnAccessed(item, load.Value);
             return load;
         }
     }
@@ -121,40 +130,22 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     }
 
     /// <summary>Makes a loaded value a candidate for promotion.</summary>
-    public void OnAccessed(ColdItem item)
+    public void OnAccessed(ColdItem item, Item? value)
     {
+        if (value is null) return;
         lock (_lock)
+        {
+            if (item.MemoryBytes > (_largestAccessed?.Item.MemoryBytes ?? PrefetchedBytesMax)) _largestAccessed = (item, value);
             if (_accessed.Count < AccessesMax) _accessed.Enqueue(item);
+        }
     }
 
-    /// <summary>Reads a value from the disk.</summary>
-    /// <exception cref="ColdValueException">The value is damaged, or its file is gone.</exception>
-    public Item Read(ColdItem item)
-    {
-        var (file, start) = item.Address;
-        if (!files.TryRetain(file.Id)) throw new ColdValueException(item, "the data has been replaced", isDamage: false);
-        Interlocked.Increment(ref _reads);
-        Interlocked.Increment(ref _runningReads);
-        try
-        {
-            if (item.Address.IsLost) throw new SnapshotDamagedException(0, "its file was damaged");
-            return ValueBuilder.Build(item, (offset, bytes) => files.Read(file.Id, offset, bytes), start, file.End);
-        }
-        catch (SnapshotDamagedException damage)
-        {
-            Damage.Add(item);
-            throw new ColdValueException(item, damage.Reason, isDamage: true);
-        }
-        catch (IOException failure)
-        {
-            throw new ColdValueException(item, failure.Message, isDamage: false);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _runningReads);
-            files.Release(file.Id);
-        }
-    }
+    /// <summary>Reads a value from the disk, for work that cannot start over. It waits for an error to pass.</summary>
+    /// <exception cref="ColdValueException">The value is damaged, its file is gone, or the error has lasted too long.</exception>
+    public Item Read(ColdItem item) => Read(item, waits: true);
+
+    /// <summary>Like <see cref="Read(ColdItem)"/>, but fails at once on an error that may pass.</summary>
+    public Item ReadWithoutWaiting(ColdItem item) => Read(item, waits: false);
 
     /// <summary>Returns the next item that was loaded, with its usage before that, unless its value has been forgotten since.</summary>
     public (ColdItem Item, Item Value)? TryTakeAccessed()
@@ -163,7 +154,83 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
         {
             while (_accessed.TryDequeue(out var item))
                 if (_cache.GetValueOrDefault(item.Address)?.Value is { } value) return (item, value);
-            return null;
+            (var largest, _largestAccessed) = (_largestAccessed, null);
+            return largest;
+        }
+    }
+
+    private Item Read(ColdItem item, bool waits)
+    {
+        Interlocked.Increment(ref _reads);
+        Interlocked.Increment(ref _runningReads);
+        try
+        {
+            return Decode(item, isRetry: false);
+        }
+        catch (ColdValueException failure) when (waits || failure.IsDamage)
+        {
+            return Retry(item);
+        }
+        catch (ColdValueException)
+        {
+            if (Interlocked.Exchange(ref _probes, 1) == 0) readers.Start(() => Probe(item), isForLog: false);
+            throw;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _runningReads);
+        }
+    }
+
+    private Item Retry(ColdItem item)
+    {
+        if (Interlocked.Increment(ref _retries) == 1) Interlocked.Increment(ref _retryPeriods);
+        try
+        {
+            return Decode(item, isRetry: true);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _retries);
+        }
+    }
+
+    /// <summary>Finds out whether an error that nobody waits for is damage, so that the value is repaired. One runs at a time.</summary>
+    private void Probe(ColdItem item)
+    {
+        try
+        {
+            Decode(item, isRetry: true);
+        }
+        catch (ColdValueException)
+        {
+            // Any damage has been listed.
+        }
+
+        Volatile.Write(ref _probes, 0);
+    }
+
+    private Item Decode(ColdItem item, bool isRetry)
+    {
+        var (file, start) = item.Address;
+        if (!files.TryRetain(file.Id)) throw new ColdValueException(item, "the data has been replaced", isDamage: false);
+        try
+        {
+            if (item.Address.IsLost) throw new SnapshotDamagedException(0, "its file was damaged");
+            return ValueBuilder.Build(item, (offset, bytes) => files.Read(file.Id, offset, bytes, isRetry), start, file.End);
+        }
+        catch (SnapshotDamagedException damage)
+        {
+            if (isRetry) Damage.Add(item);
+            throw new ColdValueException(item, damage.Reason, isDamage: true);
+        }
+        catch (IOException failure)
+        {
+            throw new ColdValueException(item, failure.Message, isDamage: false);
+        }
+        finally
+        {
+            files.Release(file.Id);
         }
     }
 

@@ -157,8 +157,12 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
     private void ReportLostKeys(SurvivingData data)
     {
-        foreach (var (database, _, key) in data.Lost)
-            output.WriteLine($"- The key {Arg.Quote(key)} of database {database % Databases.FirstStaged} is damaged, and will be dropped.");
+        foreach (var lost in data.Lost)
+        {
+            var outcome = lost.IsOverwritten ? "was damaged, but a later entry has replaced it" : "is damaged, and will be dropped";
+            output.WriteLine($"- The key {Arg.Quote(lost.Key)} of database {lost.Database % Databases.FirstStaged} {outcome}.");
+        }
+
         if (data.AbsentFrom is { } index)
             output.WriteLine($"- From entry {index} on, the log was replayed without those keys. Check what commands derived from them.");
     }

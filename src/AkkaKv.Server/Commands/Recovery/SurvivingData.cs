@@ -93,7 +93,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
                 });
 
                 // Whatever the later entries have built under these keys may lack the beginning of the value.
-                lost.ForEach(key => key.Drop(state));
+                lost.FindAll(static key => !key.IsOverwritten).ForEach(key => key.Drop(state));
                 Drop([.. LostKey.FindAll(state)]);
                 return data with { Lost = lost, AbsentFrom = failures.Count > 0 ? failures[0].Index : null };
             }
@@ -107,6 +107,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
             {
                 keys.ForEach(key => key.Drop(state));
                 lost.AddRange(keys);
+                state.Observers.OnCommand ??= new OverwriteDetector(lost).OnCommand;
             }
         }
     }

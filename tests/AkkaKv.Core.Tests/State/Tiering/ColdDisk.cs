@@ -49,7 +49,7 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
 
     public bool IsDamaged(DataFileId id) => false;
 
-    public void Read(DataFileId id, long offset, Span<byte> destination)
+    public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
     {
         Assert.False(_isOnReplicaThread, "An entry reads a value that it has not named");
         if (!_isLoading) BlockingReads++;
