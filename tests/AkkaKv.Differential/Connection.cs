@@ -20,12 +20,30 @@ internal sealed class Connection : IDisposable
         _input = new BufferedStream(_client.GetStream());
     }
 
+    /// <summary>If not zero, commands are sent one by one, each after this pause.</summary>
+    public TimeSpan Pause { get; set; }
+
     public Reply Send(params string[] command) => Pipeline([command])[0];
 
     public List<Reply> Pipeline(IReadOnlyList<IReadOnlyList<string>> commands)
     {
+        var batches = commands.Append(["ECHO", EndMarker]).Chunk(Pause == TimeSpan.Zero ? commands.Count + 1 : 1);
+        return batches.SelectMany(Exchange).ToList() is [.. var replies, { Text: EndMarker }]
+            ? replies
+            : throw new IOException($"{_client.Client.RemoteEndPoint} sent a reply with a wrong length.");
+    }
+
+    public void Dispose()
+    {
+        _input.Dispose();
+        _client.Dispose();
+    }
+
+    private List<Reply> Exchange(IReadOnlyList<IReadOnlyList<string>> commands)
+    {
+        Thread.Sleep(Pause);
         var request = new StringBuilder();
-        foreach (var command in commands.Append(["ECHO", EndMarker]))
+        foreach (var command in commands)
         {
             request.Append('*').Append(command.Count).Append("\r\n");
             foreach (var argument in command) request.Append('$').Append(argument.Length).Append("\r\n").Append(argument).Append("\r\n");
@@ -33,15 +51,8 @@ internal sealed class Connection : IDisposable
 
         var sending = _client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(request.ToString())).AsTask();
         var replies = commands.Select(_ => Read()).ToList();
-        if (Read().Text != EndMarker) throw new IOException($"{_client.Client.RemoteEndPoint} sent a reply with a wrong length.");
         sending.Wait();
         return replies;
-    }
-
-    public void Dispose()
-    {
-        _input.Dispose();
-        _client.Dispose();
     }
 
     private Reply Read()

@@ -9,13 +9,17 @@ var episodes = new Option<int>("--episodes") { Description = "Number of consecut
 var group = new Option<string>("--group") { Description = "Skips the episodes of other command groups." };
 var port = new Option<int>("--port") { Description = "First of four free loopback ports.", DefaultValueFactory = _ => 24_310 };
 var verbose = new Option<bool>("--verbose") { Description = "Prints every command." };
+var cold = new Option<bool>("--cold") { Description = "Keeps all values only on disk. Set TMPDIR to a tmpfs." };
 var redisPath = new Option<string>("--redis")
 {
     Description = "The redis-server executable, version 8.8.",
     DefaultValueFactory = _ => Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "redis-server",
 };
 group.AcceptOnlyFromAmong([.. generator.Groups]);
-var root = new RootCommand("Compares AkkaKv with Redis on generated commands.") { firstSeed, episodes, group, redisPath, port, verbose };
+var root = new RootCommand("Compares AkkaKv with Redis on generated commands.")
+{
+    firstSeed, episodes, group, redisPath, port, cold, verbose,
+};
 root.SetAction(options =>
 {
     try
@@ -34,7 +38,7 @@ int Run(ParseResult options)
 {
     using var servers = new Servers(options.GetValue(port));
     using var redis = servers.StartRedis(options.GetValue(redisPath)!);
-    using var akkaKv = servers.StartAkkaKv();
+    using var akkaKv = servers.StartAkkaKv(options.GetValue(cold));
     foreach (var command in (string[])["SET k abc", "RPUSH k a 1", "SADD k 1 2", "SADD k a", "HSET k a 1", "ZADD k 1 a", "XADD k 1-1 a 1"])
         Values.Dumps.Add(redis.Pipeline([command.Split(' '), ["DUMP", "k"], ["DEL", "k"]])[1].Text);
 
@@ -74,6 +78,12 @@ int Run(ParseResult options)
     }
 
     Console.WriteLine($"{commands} commands generated");
+    if (options.GetValue(cold))
+    {
+        var fields = akkaKv.Send("INFO", "memory").Text.Split("\r\n");
+        Console.WriteLine(fields.Single(static field => field.StartsWith("tiering_disk_reads", StringComparison.Ordinal)));
+    }
+
     report.Print(Console.Out);
     return report.HasFailed || uncovered.Count + misdeclared.Count > 0 ? 1 : 0;
 }

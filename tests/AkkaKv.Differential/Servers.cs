@@ -24,13 +24,15 @@ internal sealed class Servers(int port) : IDisposable
         return new Connection(port);
     }
 
-    public Connection StartAkkaKv()
+    /// <param name="isCold">True to drop all values from memory, and to leave time for that before each command.</param>
+    public Connection StartAkkaKv(bool isCold)
     {
         var server = _akkaKv[1];
         RequireFree(server.ClientPort);
+        if (isCold) server.Environment["AKKAKV_TEST_COLD"] = "1";
         server.Start();
         Wait.For(() => server.ExpectAsync(LevelProbe, "a"));
-        return new Connection(server.ClientPort);
+        return new Connection(server.ClientPort) { Pause = TimeSpan.FromMilliseconds(isCold ? 3 : 0) };
     }
 
     public void Dispose()

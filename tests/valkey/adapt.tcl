@@ -19,9 +19,14 @@ proc concerns_layout {command subcommand name} {
     return 0
 }
 
+set ::previous_command {}
+
 rename __dispatch__ __original_dispatch__
 proc __dispatch__ {id method args} {
     lassign [string tolower [list $method {*}[lrange $args 0 1]]] command subcommand name
+    # A value becomes cold only after a checkpoint. Loops that fill a key do not wait for that.
+    if {[info exists ::env(AKKAKV_TEST_COLD)] && $command ne $::previous_command} { after 2 }
+    set ::previous_command $command
     if {$command eq "debug" && $subcommand eq "sleep"} { after [expr {int(1000 * $name)}] }
     if {"$command $subcommand" eq "debug sleep" || [concerns_layout $command $subcommand $name]} {
         set method echo
