@@ -46,7 +46,7 @@ public sealed class TieringTests : ProcessTestBase
         var leader = await cluster.LeaderAsync();
         var (wiped, other) = (cluster.Others(leader).First(), cluster.Others(leader).Last());
         await FillAsync(leader);
-        await other.Process.WaitForOutputAsync("The requested snapshot is written");
+        await CheckpointAsync(other);
 
         // Most of these values are cold. The other follower may be the sender too.
         await DamageAsync(leader, [.. Enumerable.Range(0, 20)]);
@@ -96,6 +96,12 @@ public sealed class TieringTests : ProcessTestBase
     {
         using var client = server.Connect();
         client.RequireAll([.. Enumerable.Range(0, Keys).Select(static key => (string[])["SET", $"key{key}", ValueOf(key)])]);
+        await CheckpointAsync(server);
+    }
+
+    private static async Task CheckpointAsync(ServerUnderTest server)
+    {
+        using var client = server.Connect();
         client.Require("BGREWRITEAOF");
         await server.Process.WaitForOutputAsync("The requested snapshot is written");
     }
