@@ -91,6 +91,9 @@ internal abstract record Notice
     /// <summary>Further cold values have been found damaged, among them that of this key.</summary>
     public sealed record ValuesDamaged(int Count, string Key) : Notice;
 
+    /// <summary>The values that a start had left on disk have been loaded, as far as they are readable and memory allows.</summary>
+    public sealed record ValuesPreloaded(long Count, long ColdCount) : Notice;
+
     /// <summary>All damaged values have been repaired, overwritten or deleted.</summary>
     public sealed record ValuesRepaired : Notice;
 

@@ -55,6 +55,6 @@ internal sealed record RecoveredReplica
     /// <summary>The approximate size of the entries that <see cref="Entries"/> omits.</summary>
     public long OmittedBytes { get; init; }
 
-    /// <summary>Null unless the server has tiering.</summary>
+    /// <summary>Null if no value may ever be cold.</summary>
     public ValueStore? Values { get; init; }
 }

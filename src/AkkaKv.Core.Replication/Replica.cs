@@ -866,7 +866,7 @@ internal sealed class Replica : IReplicaView
     {
         if (IsExecutingLargeWork || State.IsMetadataOnly) return false;
         if (!IsDiverged) _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
-        return _applier.Gate.Residency.Step(State) | State.Compact() | StepDerivedState();
+        return _applier.StepResidency() | State.Compact() | StepDerivedState();
     }
 
     private Instant Wake(Instant now)

@@ -45,6 +45,7 @@ internal sealed class ReplicaStorage : IDisposable
         Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? CreateSnapshotThrottle : null, _reserve);
         Snapshots.DataFiles.AddExisting();
         Snapshots.DataFiles.Values = options.CreateValueStore?.Invoke(Snapshots.DataFiles);
+        Snapshots.Preload = options.Preload;
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
@@ -173,6 +174,7 @@ internal sealed class ReplicaStorage : IDisposable
 
         // Drop the reference. Otherwise the storage would keep this state alive after the replica has replaced it.
         _state = null;
+        Snapshots.Preload = Snapshots.Preload.AfterStart;
         Budget.State = (state.Size, state.AppliedIndex);
         var entries = new StartupEntries(Log, _notable, tailBytes);
         return new RecoveredReplica
@@ -372,7 +374,7 @@ internal sealed class ReplicaStorage : IDisposable
     private bool TryKeepAsSpare(LogSegment segment) =>
         _files.SyncsDirectory && _reserve.TryAddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
 
-    /// <summary>With tiering, a damaged value must not stop the start, so only the keys are verified, by loading them.</summary>
+    /// <summary>A damaged cold value must not stop the start, so only what is loaded is verified.</summary>
     /// <returns>The state, if it has been loaded.</returns>
     private KeyValueState? VerifySnapshot(LogPosition position, Func<SnapshotFileReader, KeyValueState>? load)
     {

@@ -38,8 +38,11 @@ internal sealed record StorageOptions
     /// </summary>
     public long CheckpointMarginBytes { get; init; } = 4 * DataFileBytesMax;
 
-    /// <summary>Null unless the server has tiering.</summary>
+    /// <summary>Null if no value may ever be cold.</summary>
     public Func<IDataFiles, ValueStore>? CreateValueStore { get; init; }
+
+    /// <summary>With a value store, decides when a start loads the values.</summary>
+    public PreloadRule Preload { get; init; } = PreloadRule.OnDemand;
 
     /// <summary>The limits of a server without tiering, for <see cref="Recovery.UntieredStart"/>; otherwise null.</summary>
     public ServerLimits? UntieredLimits { get; init; }

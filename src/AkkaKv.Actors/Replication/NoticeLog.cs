@@ -90,6 +90,9 @@ internal static class NoticeLog
                     "{0} values are damaged on disk, such as that of the key '{1}'. Reads of them fail until another server has sent them, "
                     + "or they are set or deleted. Check the disk", damaged.Count, damaged.Key);
                 break;
+            case Notice.ValuesPreloaded preloaded:
+                log.Info("Preloaded {0} values, and {1} are only on disk", preloaded.Count, preloaded.ColdCount);
+                break;
             case Notice.ValuesRepaired:
                 log.Info("No damaged value is left");
                 break;

@@ -11,7 +11,7 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
     /// <summary>Adds the current figures to a status.</summary>
     public StorageStatus Measure(StorageStatus status, KeyValueState state, int damagedValues)
     {
-        var size = storage.SnapshotSize;
+        var (size, files) = (storage.SnapshotSize, storage.Snapshots.DataFiles);
         var (applied, last) = (state.AppliedIndex, LogIndex.Min(state.ReplayedUpTo, state.LastLogIndex));
         return status with
         {
@@ -23,7 +23,8 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
             FreeBytes = storage.Budget.FreeBytes,
             IsDamaged = storage.IsSnapshotDamaged,
             Replay = applied < last ? (applied - replayedAfter, last - replayedAfter) : default,
-            Tiering = storage.Snapshots.DataFiles is not { Values: { } values } files ? null : new TieringStatus
+            ValuesToPreload = state.Residency is { IsPreloading: true } ? state.Tiers.Stubs : 0,
+            Tiering = !storage.Snapshots.Preload.HasTiering || files.Values is not { } values ? null : new TieringStatus
             {
                 IsActive = state.IsTiered,
                 DataBytesMax = state.MemoryLimits?.Servers.DataMax is < ServerLimits.FigureMax and { } max ? max : 0,

@@ -105,6 +105,15 @@ internal sealed class LogApplier(
         return hasWorked;
     }
 
+    /// <inheritdoc cref="ResidencyGuard.Step"/>
+    public bool StepResidency()
+    {
+        var residency = State.Residency;
+        var hasMore = Gate.Residency.Step(State);
+        if (residency?.TakePreloadedCount() is > 0 and var count) ready.Notices.Add(new Notice.ValuesPreloaded(count, State.Tiers.Stubs));
+        return hasMore;
+    }
+
     public void OnValuesLoaded() => _loader.IsLoading = false;
 
     public void OnFlushed()
@@ -165,7 +174,7 @@ internal sealed class LogApplier(
 
     private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings, ValueStore? values)
     {
-        if (values is not null && !state.IsMetadataOnly) state.Residency ??= new Residency(state, values);
+        if (values is not null && settings.DataBytesMax > 0 && !state.IsMetadataOnly) state.Residency ??= new Residency(state, values);
         state.Budget = settings.Budget;
         state.Operations = settings.Operations;
         return state;

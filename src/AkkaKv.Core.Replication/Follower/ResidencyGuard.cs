@@ -20,7 +20,7 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
     /// <summary>Returns true if the next entry must wait. It does not if too few values are left to drop, so that deletions work.</summary>
     public bool MustWait(KeyValueState state)
     {
-        if (state.Residency is null || !state.Features.HasCheckpoints) return false;
+        if (state.Residency is not { HasTiering: true } || !state.Features.HasCheckpoints) return false;
         var (max, tiers) = (BytesMaxOf(state), state.Tiers);
         return Math.Min(state.ResidentBytes - max, tiers.SeparableBytes - tiers.SavedBytes) > max / SlackDivisor;
     }
@@ -31,6 +31,7 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
         if (state.Residency is not { } residency || !state.Features.HasCheckpoints) return false;
         var max = BytesMaxOf(state);
         var hasMore = residency.Step(settings.DropsAllValues ? 0 : max);
+        if (!residency.HasTiering) return hasMore;
         var tiers = state.Tiers;
         var room = Math.Max(max / SlackDivisor, max - (state.MemoryBytes - tiers.SeparableBytes));
         WantsCheckpoint = tiers.DirtyBytes > room / DirtyDivisor || (!hasMore && MustWait(state))

@@ -49,4 +49,7 @@ internal sealed record StorageStatus
 
     /// <summary>The log entries that a start is replaying; both 0 before and afterwards.</summary>
     public (long Done, long Total) Replay { get; init; }
+
+    /// <summary>The values that are only on disk while the server preloads them; 0 afterwards.</summary>
+    public long ValuesToPreload { get; init; }
 }

@@ -184,8 +184,8 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     public long MemoryBytes => StoredBytes + Derived.MemoryBytes + SurplusSlabBytes;
 
-    /// <summary>What <see cref="MemoryBytes"/> takes of this server's heap. That is less if values are cold.</summary>
-    internal long ResidentBytes => MemoryBytes + (Residency is { } residency ? residency.OwnBytes - Tiers.SavedBytes : 0);
+    /// <summary>What <see cref="MemoryBytes"/> takes of this server's heap. That is less if values stay cold.</summary>
+    internal long ResidentBytes => MemoryBytes + (Residency is { HasTiering: true } residency ? residency.OwnBytes - Tiers.SavedBytes : 0);
 
     /// <summary>
     /// The part of <see cref="MemoryBytes"/> that counts toward <c>max-memory</c>. With tiering, that is what can never be cold, and the

@@ -16,9 +16,10 @@ internal static class UntieredStart
     {
         if (!snapshot.IsTiered) return;
         using var values = new OfflineValues(files);
-        snapshot.Values = values.Store;
+        var usual = (snapshot.Values, snapshot.Preload);
+        (snapshot.Values, snapshot.Preload) = (values.Store, PreloadRule.OnDemand);
         var state = load();
-        snapshot.Values = null;
+        (snapshot.Values, snapshot.Preload) = usual;
 
         var logged = state.MemoryLimits!.Value;
         Require(own, "this server");

@@ -37,6 +37,9 @@ internal sealed class SnapshotDirectory
 
     internal DataFileDirectory DataFiles { get; }
 
+    /// <summary>The rule by which the snapshots that are opened from now on load their values.</summary>
+    internal PreloadRule Preload { get; set; } = PreloadRule.OnDemand;
+
     /// <summary>
     /// Starts a snapshot of this replica's state. Writing is throttled by <see cref="IoThrottle"/>, so it needs a dedicated thread.
     /// </summary>
@@ -67,7 +70,7 @@ internal sealed class SnapshotDirectory
         lock (_namesLock)
         {
             var reader = SnapshotFileReader.Open(_files, FileNames.Snapshot(index.Value));
-            reader.Values = DataFiles.Values;
+            (reader.Values, reader.Preload) = (DataFiles.Values, Preload);
             lock (_lock)
             {
                 // Nothing is registered, and nothing is deleted, before the log has been recovered.

@@ -55,6 +55,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <inheritdoc cref="SnapshotReader.Values"/>
     internal ValueStore? Values { get; set; }
 
+    /// <inheritdoc cref="SnapshotReader.Preload"/>
+    internal PreloadRule Preload { get; set; } = PreloadRule.OnDemand;
+
     internal Action? OnClosed { get; set; }
 
     /// <exception cref="DamagedDataException">The file is missing, or its header or length is invalid.</exception>
@@ -103,9 +106,10 @@ internal sealed class SnapshotFileReader : IDisposable
     {
         progress ??= new LoadProgress();
         (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length + DataFiles.Sum(static file => file.Length));
-        (progress.LoadedKeys, progress.Keys) = (0, Values is null ? 0 : DataFiles.Sum(static file => (long)file.LiveCount));
+        var needsOnlyKeys = Values is not null && Preload.HasTiering;
+        (progress.LoadedKeys, progress.Keys) = (0, needsOnlyKeys ? DataFiles.Sum(static file => (long)file.LiveCount) : 0);
         reader.DataFiles = ReadDataFile;
-        reader.Values = Values;
+        (reader.Values, reader.Preload) = (Values, Preload.For(DataFiles));
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
         Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
         for (var first = 0L; first < _frames; first += FramesPerRead)

@@ -47,6 +47,7 @@ internal sealed class CheckpointSchedule
                 case 1: Transfer(); break;
                 case 2: Scrub(); break;
                 case 3: CleanWhileIdle(); break;
+                case < 7 when _store.State.Residency is { HasTiering: false }: CleanWhilePreloading(); break;
                 default: Checkpoint(); break;
             }
         }
@@ -125,6 +126,15 @@ internal sealed class CheckpointSchedule
         Checkpoint();
     }
 
+    /// <summary>Has files replaced while their values are being preloaded, which must still come to an end.</summary>
+    private void CleanWhilePreloading()
+    {
+        foreach (var file in _store.State.TableOf(0)!.Heap.Stubs.Files) _store.Storage.Snapshots.DataFiles.MarkDamaged(file.Id);
+        Checkpoint();
+        _store.Checkpoint();
+        Tiering!.FinishPreloading(_store.State, _store.Reference);
+    }
+
     /// <summary>Sends the current snapshot to another disk, while later checkpoints replace its files.</summary>
     private void Transfer()
     {
@@ -147,11 +157,14 @@ internal sealed class CheckpointSchedule
     /// <summary>Damages one file or none, which the scrub must find, and the next checkpoint must repair.</summary>
     private void Scrub()
     {
+        // A view can outlive the preloading, with its stubs and their files.
+        var hasStubs = _store.State.Residency is not null;
+        if (!hasStubs) Tiering?.CloseView();
         _store.Checkpoint();
         var victim = _random.Next(3) == 0 ? null : _random.Pick([.. _store.Disk.Names.Where(FileNames.IsPartOfSnapshot)]);
 
         // A single server has no other copy of a cold value.
-        if (_store.State.Residency is not null && FileNames.IsDataFile(victim ?? "", out _)) victim = null;
+        if (hasStubs && FileNames.IsDataFile(victim ?? "", out _)) victim = null;
         if (victim is not null && _random.Next(3) == 0) _store.Disk.Delete(victim);
         else if (victim is not null) _store.Disk.FlipBit(victim, _random.Next(8 * _store.Disk.Content(victim).Length));
 

@@ -113,13 +113,17 @@ internal sealed class CheckpointedStore : IResultSink
         _tiering?.IsCapturing = false;
         TryWriteLog();
         MakeCurrent(Storage, checkpoint.Position);
+
+        // This fails if the cleanup has deleted the file of a stub.
+        foreach (var (_, table) in State.Tables) table.Heap.Stubs.Hold()?.Dispose();
     }
 
     /// <summary>Opens the storage, checks what it loads, and catches up.</summary>
     public void Start()
     {
-        (Storage, State) = Open(Disk, _tiering?.OnStarting(Disk));
-        if (Storage.Snapshots.DataFiles.Values is { } values) State.Residency ??= new Residency(State, values);
+        (Storage, State) = Open(Disk, _tiering?.OnStarting(Disk), _tiering?.DrawPreloadRule());
+        if (Storage.Snapshots is { Preload.HasTiering: true, DataFiles.Values: { } values })
+            State.Residency ??= new Residency(State, values);
         foreach (var entry in _committed.Skip((int)State.AppliedIndex.Value)) State.Apply(entry, this);
         if (ReferenceState.Difference(State, Reference) is { } difference) throw new SafetyViolationException($"R37: {difference}");
         Storage.Budget.State = (State.Size, State.AppliedIndex);
@@ -133,9 +137,11 @@ internal sealed class CheckpointedStore : IResultSink
     }
 
     /// <summary>Opens a disk that has one of this store's snapshots or none, and checks its contents.</summary>
-    public (ReplicaStorage Storage, KeyValueState State) Open(SimulatedFileSystem disk, Func<IDataFiles, ValueStore>? values = null)
+    public (ReplicaStorage Storage, KeyValueState State) Open(
+        SimulatedFileSystem disk, Func<IDataFiles, ValueStore>? values = null, PreloadRule? rule = null)
     {
-        var storage = ReplicaStorage.Open(_mutant.Disk(disk), _options with { CreateValueStore = values });
+        var options = _options with { CreateValueStore = values, Preload = rule ?? _options.Preload };
+        var storage = ReplicaStorage.Open(_mutant.Disk(disk), options);
         var state = storage.Load(file => file?.ReadState() ?? new KeyValueState(Cluster)).State;
         _contents.OnLoaded(state);
         return (storage, state);

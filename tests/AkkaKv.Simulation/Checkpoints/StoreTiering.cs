@@ -14,17 +14,20 @@ internal sealed class StoreTiering(Random random, CheckpointMutant mutant) : IVa
     /// <summary>What has happened, for checks of the coverage.</summary>
     public SortedSet<string> Events { get; } = [];
 
-    /// <summary>Draws the mode of the next run, and returns what creates its store; null without tiering.</summary>
-    public Func<IDataFiles, ValueStore>? OnStarting(SimulatedFileSystem disk)
+    /// <summary>Draws the mode of the next run, and returns what creates its store.</summary>
+    public Func<IDataFiles, ValueStore> OnStarting(SimulatedFileSystem disk)
     {
         var (previous, isShortSeparate) = (_mode, random.Next(3) > 0);
         (_mode, _view) = ((TieringMode)(random.Next(5) % 3), null);
         _loads.Clear();
         if (previous == TieringMode.Off != (_mode == TieringMode.Off)) Events.Add(_mode == TieringMode.Off ? "off" : "on");
-        return _mode == TieringMode.Off
-            ? null
-            : files => new(new SimulatedDataFiles(files, disk), this, random.Pick([0, 50_000])) { SeparatesShortValues = isShortSeparate };
+
+        // A checkpoint would copy the short cold values of an earlier run into blocks, from which nothing is preloaded.
+        isShortSeparate |= _mode == TieringMode.Off;
+        return files => new(new SimulatedDataFiles(files, disk), this, random.Pick([0, 50_000])) { SeparatesShortValues = isShortSeparate };
     }
+
+    public PreloadRule DrawPreloadRule() => new(_mode != TieringMode.Off, random.Pick([0, 0, 0, 1 << 30]), random.Pick([0, 150]));
 
     public void Start(Action work, bool isForLog) => _loads.Insert(random.Next(_loads.Count + 1), work);
 
@@ -40,11 +43,14 @@ internal sealed class StoreTiering(Random random, CheckpointMutant mutant) : IVa
             default: break;
         }
 
-        if (_loads is [.., var load] && _loads.Remove(load)) load();
+        // Preloading is slow, so that checkpoints overlap it.
+        if ((!residency.IsPreloading || random.Next(8) == 0) && _loads is [.., var load] && _loads.Remove(load)) load();
         var (stubs, dirty) = (state.Tiers.Stubs, state.Size.DirtyBytes);
         mutant.BeforeResidencyStep?.Invoke(state);
-        if (_mode == TieringMode.DropsSome) residency.Step(random.Next(12) == 0 ? 0 : long.MaxValue / 2);
+        if (_mode != TieringMode.DropsAll) residency.Step(random.Next(12) == 0 ? 0 : long.MaxValue / 2);
         for (var hasMore = _mode == TieringMode.DropsAll; hasMore;) hasMore = residency.Step(bytesMax: 0);
+        if (_mode == TieringMode.Off && state.Tiers.Stubs > stubs) throw new SafetyViolationException("R38: a drop without tiering");
+        if (residency.TakePreloadedCount() > 0) Events.Add(state.Residency is null ? "all preloaded" : "some preloaded");
         if (state.Tiers.Stubs != stubs) Events.Add(state.Tiers.Stubs > stubs ? "drop" : "promotion");
         if (state.Size.DirtyBytes != dirty && !IsCapturing) throw new SafetyViolationException("R38: residency has made a key dirty");
         state.Compact();
@@ -57,6 +63,22 @@ internal sealed class StoreTiering(Random random, CheckpointMutant mutant) : IVa
     public static void Settle(KeyValueState state)
     {
         while (state.Residency is { IsSettled: false } residency) residency.Step(state.ResidentBytes);
+    }
+
+    /// <summary>Called after a checkpoint that no write has overlapped. Without tiering, nothing of it may remain then.</summary>
+    public void FinishPreloading(KeyValueState state, KeyValueState reference)
+    {
+        if (_mode != TieringMode.Off) return;
+        Settle(state);
+        while (state.Residency is { IsPreloading: true })
+        {
+            while (_loads is [.., var load] && _loads.Remove(load)) load();
+            Step(state, reference);
+        }
+
+        var files = state.Tables.SelectMany(static found => found.Table.Files.ListFiles());
+        if (state.Residency is not null || state.Tiers.Stubs > 0 || files.Any(static file => file.ValueOffsets.Length > 0))
+            throw new SafetyViolationException("R38: stubs or their offsets remain without tiering");
     }
 
     /// <summary>Reads the rest of the open view, which must have the items of the time at which it was opened.</summary>

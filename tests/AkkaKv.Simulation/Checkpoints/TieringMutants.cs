@@ -25,6 +25,17 @@ internal static class TieringMutants
                     state.Exchange(table, now, loaded);
             }),
         },
+        new("the preloading ends early", "^R38: stubs or their offsets remain")
+        {
+            BeforeResidencyStep = static state => PreloaderOf(state.Residency!) = null,
+        },
+        new("a file is released when its preloading begins", FileIsGone)
+        {
+            BeforeResidencyStep = static state =>
+            {
+                if (state.Residency is { HasTiering: false, IsPreloading: true } residency) residency.Dispose();
+            },
+        },
         new("a load counts as a write", "^R38: residency has made a key dirty")
         {
             BeforeResidencyStep = ForLoadedValues(static (_, table, now, _) => table.Files.OnChanging(now, now)),
@@ -66,6 +77,9 @@ internal static class TieringMutants
                 act(state, table, now, stub.With(value, ItemAccess.View));
         }
     };
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_preloader")]
+    private static extern ref ValuePreloader? PreloaderOf(Residency residency);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_views")]
     private static extern ref List<TableView> ViewsOf(KeyTable table);

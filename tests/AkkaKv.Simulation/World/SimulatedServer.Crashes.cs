@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Tiering;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation.World;
@@ -101,9 +103,12 @@ internal sealed partial class SimulatedServer
         SegmentBytes = _cluster.Plan.SegmentBytes,
         ReserveBytes = 16 * 1024,
         DataFileBytes = 500,
-        CreateValueStore = Tiering.OnStarting(),
+        CreateValueStore = Tiering.OnStarting() ?? (_cluster.Plan.HasTiering ? CreateUntieredStore : null),
+        Preload = new PreloadRule(Tiering.Mode != TieringMode.Off, BytesMin: 0, ItemBytesMin: 0),
         PrepareInBackground = false,
     };
+
+    private ValueStore CreateUntieredStore(IDataFiles files) => new(new SimulatedDataFiles(files, Disk), Tiering, cacheBytesMax: 4_000);
 
     private void Die(string how, Action<SimulatedFileSystem> loses)
     {

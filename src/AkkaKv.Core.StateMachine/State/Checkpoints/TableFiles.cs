@@ -105,6 +105,17 @@ internal sealed class TableFiles
         }
     }
 
+    /// <summary>Frees what <see cref="FindValue"/> needs. Returns false during a capture, whose files would bring it back.</summary>
+    public bool TryForgetValues()
+    {
+        lock (Gate)
+        {
+            if (_capture is not null) return false;
+            foreach (var file in _groups.OfType<FileGroup>()) (file.Values, file.ValueOffsets) = (null, []);
+            return true;
+        }
+    }
+
     /// <inheritdoc cref="PlaceMap.Trim"/>
     public void Trim(int sizeClass, int count)
     {

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace AkkaKv.Core.State;
 
 /// <summary>Opens a data file, and has a decoder read it.</summary>
@@ -55,15 +53,9 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     public void Read(FileBytes bytes)
     {
         using var values = new FileCursor(bytes, 0, _file.KeysOffset, SkipsValues ? 0 : ReadAheadBytes);
-        using var keys = new FileCursor(bytes, _file.KeysOffset, _file.Length, ReadAheadBytes);
-        while (keys.Remaining > 0)
-        {
-            keys.BeginChecksum();
-            var list = keys.TakeLast(BinaryPrimitives.ReadInt32LittleEndian(keys.Take(sizeof(int))));
-            while (!list.IsEmpty)
-                if (!TryReadEntry(ref list, values)) throw keys.Damaged("the entry of a key is invalid");
-        }
-
+        using var keys = new KeyListReader(new FileCursor(bytes, _file.KeysOffset, _file.Length, ReadAheadBytes));
+        while (keys.TryNext(out var entry))
+            if (!TryReadEntry(entry, values)) throw keys.InvalidEntry();
         ReadBlocks(values, values.Remaining);
         if (!IsComplete) throw values.Damaged("the number of items does not match");
     }
@@ -78,16 +70,12 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         if (problem is not null) throw new SnapshotDamagedException(offset, problem);
     }
 
-    private bool TryReadEntry(ref ReadOnlySpan<byte> list, FileCursor values)
+    private bool TryReadEntry(in KeyListEntry entry, FileCursor values)
     {
-        if (!list.TryTakeCount(out var gap) || !list.TryTakeCount(out var length) || !ItemOutline.TryTake(ref list, out var outline))
-            return false;
-        var header = outline.Header;
-        if (header.KeyLength > list.Length || header.Version <= LogIndex.Zero || header.Version > _file.Id.Checkpoint) return false;
-        var key = list[..header.KeyLength];
-        list = list[header.KeyLength..];
-
-        if (gap > 0) ReadBlocks(values, gap);
+        var (outline, length) = (entry.Outline, entry.Length);
+        var key = entry.Key;
+        if (outline.Header.Version <= LogIndex.Zero || outline.Header.Version > _file.Id.Checkpoint) return false;
+        if (entry.Gap > 0) ReadBlocks(values, entry.Gap);
         _separateCount++;
         var end = values.Offset + length;
         if (length == 0)
@@ -106,7 +94,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         var header = outline.Header;
         _onVerified?.Invoke(_file.Database, key, StateDigest.HashOf(header.Type, key, header.Version, header.ExpireAt));
         if (_loader?.BeginSeparate(outline, key, start: null) is not null)
-            throw values.Damaged(ItemValidator.Describe(_file.Database, key, "has lost its value, and only loads with tiering"));
+            throw values.Damaged(ItemValidator.Describe(_file.Database, key, "has lost its value"));
     }
 
     private void ReadBlocks(FileCursor values, long length)

@@ -54,7 +54,8 @@ internal sealed class FileCursor(FileBytes read, long start, long end, int readA
     public void Skip(int count)
     {
         if (count > Remaining) throw Damaged("a length exceeds the file");
-        (_start, _length, Offset) = (0, 0, Offset + count);
+        var buffered = Math.Min(count, _length);
+        (_start, _length, Offset) = (_start + buffered, _length - buffered, Offset + count);
     }
 
     public void BeginChecksum() => _checksum = DataFileFormat.SeedAt(Offset);

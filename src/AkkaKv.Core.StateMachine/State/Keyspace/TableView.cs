@@ -18,8 +18,8 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
     private readonly List<BlockAddress> _addresses = [];
 
-    /// <summary>The stubs that the reader has taken. Their values are read one by one, so that few are in memory.</summary>
-    private readonly Queue<ColdItem> _cold = new();
+    /// <summary>The stubs that the reader has taken. Only a few of their values are in memory at a time.</summary>
+    private readonly ValueWindow _cold = new();
 
     /// <summary>For each size class, the blocks whose records are newer than the view, or have been preserved.</summary>
     private readonly BitArray?[] _excluded = new BitArray?[SizeClass.Count];
@@ -57,7 +57,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     {
         while (items.Count == 0 && Volatile.Read(ref _table) is { } table)
         {
-            if (_cold.TryDequeue(out var cold)) ReadValue(cold, items);
+            if (_cold.IsFull || (!_cold.IsEmpty && _nextPartition == KeyTable.PartitionCount)) ReadValue(items);
             else Take(table, items);
         }
 
@@ -132,15 +132,15 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         if (_isCopying && _nextPartition == KeyTable.PartitionCount) Dispose();
         else if (_isCopying) ReadPartition(table, items);
         if (_files is null) return;
-        foreach (var cold in items.OfType<ColdItem>()) _cold.Enqueue(cold);
+        foreach (var cold in items.OfType<ColdItem>()) _cold.Add(cold);
         items.RemoveAll(static item => item is ColdItem);
     }
 
-    private void ReadValue(ColdItem cold, List<Item> items)
+    private void ReadValue(List<Item> items)
     {
         try
         {
-            items.Add(cold.Read(access));
+            items.Add(_cold.Take(access));
         }
         catch (ColdValueException) when (IsClosed)
         {

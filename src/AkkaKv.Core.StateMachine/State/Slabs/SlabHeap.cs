@@ -134,7 +134,7 @@ internal sealed class SlabHeap
         if (!staysObject && item.Header is { Fits: true } header)
         {
             var stored = Allocate(item is ColdItem ? StubTable.HeaderFor(header) : header, item.Key, item.Hash);
-            if (item is ColdItem cold) Stubs.Encode(cold, stored.Record);
+            if (item is ColdItem cold) Stubs.Encode(header, cold.Address, stored.Record.Value);
             else item.CopyValueTo(stored.Record);
             item.Location = stored.Location;
             return;

@@ -68,7 +68,7 @@ internal sealed class RecordBatch
             ref readonly var pending = ref records[i];
             var table = pending.Keyspace.Table;
             var item = table.Heap.Read(pending.Address, pending.Hash, _item)!;
-            if (table.Find(item.Key, pending.Hash, ItemAccess.View, _found) is not null) return false;
+            if (table.FindStored(item.Key, pending.Hash, ItemAccess.View, _found) is not null) return false;
             pending.Keyspace.Link(null, item);
             table.Files.Move(pending.Address, item, pending.Place);
         }

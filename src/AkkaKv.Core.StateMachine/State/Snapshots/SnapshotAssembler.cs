@@ -43,6 +43,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     /// <inheritdoc cref="SnapshotReader.Values"/>
     public ValueStore? Values { get; set; }
 
+    public PreloadRule Preload { get; set; } = PreloadRule.OnDemand;
+
     public uint Version { get; set; }
 
     public bool IsComplete { get; private set; }
@@ -247,7 +249,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             throw Damaged("the description of a data file is malformed");
         digest?.AddFile(file);
         _itemsInFiles += file.LiveCount;
-        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!, Values));
+        var values = Preload.Defers(file) ? Values : null;
+        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!, values));
     }
 
     private void ReadFooter(ReadOnlySpan<byte> payload)
@@ -260,7 +263,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (items != _itemsExpected || items != _items.Count + _itemsInFiles) throw Damaged("the number of items does not match");
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());
-        if (loadsItems && Values is not null) State.Residency = new Residency(State, Values);
+        if (loadsItems && Values is not null && (Preload != PreloadRule.AtOnce || State.Tiers.Stubs > 0))
+            State.Residency = new Residency(State, Values, Preload);
         IsComplete = true;
     }
 

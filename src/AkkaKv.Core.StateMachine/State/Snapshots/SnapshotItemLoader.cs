@@ -97,6 +97,14 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     public void AddCold(int database, in ItemOutline outline, ReadOnlySpan<byte> key, ValueAddress address)
     {
         var keyspace = state.OpenForRestore(database);
+        if (outline is { Tree: null, Header.Fits: true } && !address.IsLost)
+        {
+            var stub = StubTable.HeaderFor(outline.Header);
+            Span<byte> body = stackalloc byte[stub.ValueLength];
+            keyspace.Table.Heap.Stubs.Encode(outline.Header, address, body);
+            if (TryAddRecord(database, stub, key, body)) return;
+        }
+
         var item = new ColdItem(key.ToArray(), keyspace.Table.Hash(key), outline, address);
         _hasDuplicate |= keyspace.Table.FindStored(key, item.Hash) is not null;
         if (_hasDuplicate) return;

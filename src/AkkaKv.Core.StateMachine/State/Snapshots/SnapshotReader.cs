@@ -54,10 +54,16 @@ internal sealed class SnapshotReader
         set => _assembler.DataFiles = value;
     }
 
-    /// <summary>If not null, separate values are loaded as stubs, and the state gets a <see cref="Residency"/>.</summary>
+    /// <summary>If not null, separate values may be loaded as stubs, and the state then gets a <see cref="Residency"/>.</summary>
     internal ValueStore? Values
     {
         set => _assembler.Values = value;
+    }
+
+    /// <summary>With <see cref="Values"/>, decides which values become stubs.</summary>
+    internal PreloadRule Preload
+    {
+        set => _assembler.Preload = value;
     }
 
     /// <summary>The state with the items that have been loaded so far. It exists from the first item on.</summary>

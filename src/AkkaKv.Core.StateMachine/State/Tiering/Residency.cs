@@ -2,7 +2,7 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Decides which values of a state are in memory (rule R38), and keeps the files of the others on disk. It works in short steps between
-/// entries, on the replica's thread, and never reads a file.
+/// entries, on the replica's thread, and never reads a file. Without tiering it drops nothing, and leaves the state with the last stub.
 /// </summary>
 internal sealed class Residency : IDisposable
 {
@@ -18,10 +18,14 @@ internal sealed class Residency : IDisposable
     /// <summary>Promotions may exceed the limit by the limit divided by this number, until the next step drops other values.</summary>
     private const int OvershootDivisor = 256;
 
+    private const long UnlimitedBytes = long.MaxValue / 2;
+
     private readonly KeyValueState _state;
     private readonly BlockSampler _sampler;
     private readonly RecordItem _view = new();
     private DataFileHold? _files;
+    private ValuePreloader? _preloader;
+    private long _preloaded;
 
     /// <summary>The blocks whose stubs may refer to a replaced file; null once they have been looked at.</summary>
     private IEnumerator<(KeyTable Table, BlockAddress Address)>? _copied;
@@ -34,14 +38,22 @@ internal sealed class Residency : IDisposable
     private long _offsetBytes;
     private long _checkpoints;
 
-    public Residency(KeyValueState state, ValueStore values)
+    /// <param name="rule">The rule by which the state has been loaded; null for <see cref="PreloadRule.OnDemand"/>.</param>
+    public Residency(KeyValueState state, ValueStore values, PreloadRule? rule = null)
     {
-        (_state, Values) = (state, values);
+        rule ??= PreloadRule.OnDemand;
+        (_state, Values, HasTiering) = (state, values, rule.HasTiering);
+        if (rule != PreloadRule.OnDemand) BeginPreloading();
         _sampler = new BlockSampler(state, values.SeparatesShortValues ? 0 : DataFileFormat.SeparateBytesMin);
         HoldNeededFiles();
     }
 
     public ValueStore Values { get; }
+
+    /// <inheritdoc cref="PreloadRule.HasTiering"/>
+    public bool HasTiering { get; }
+
+    public bool IsPreloading => _preloader is not null;
 
     /// <summary>The memory of the values' offsets and of the cache.</summary>
     public long OwnBytes => _offsetBytes + Values.CacheBytes;
@@ -56,23 +68,30 @@ internal sealed class Residency : IDisposable
         if (Values.Checkpoints is var count && count != _checkpoints)
             (_checkpoints, _copied, _fruitless) = (count, ListCopiedBlocks().GetEnumerator(), 0);
         FollowCopies();
+        if (!HasTiering) bytesMax = UnlimitedBytes;
+        if (_preloader?.Step(bytesMax - (bytesMax / AmpleDivisor) - _state.ResidentBytes) == false) _preloader = null;
         var excess = _state.ResidentBytes - bytesMax;
         if (excess > 0 && _fruitless is not null) excess -= Drop(excess + (bytesMax / OvershootDivisor));
         for (var left = BlocksPerStep; excess <= bytesMax / OvershootDivisor && Values.TryTakeAccessed() is var (item, value);)
         {
             // A value that is used less often than those that it would displace stays cold, so a scan displaces none.
             var isAmple = excess + item.MemoryBytes <= -bytesMax / AmpleDivisor;
-            if (isAmple || item.Usage.IdleAt(_state.UsageClock) < _droppedAfter) excess += Promote(item, value);
+            var isWanted = isAmple || item.Usage.IdleAt(_state.UsageClock) < _droppedAfter;
+            if (isWanted && HomeOf(item).Table is { } table && TryPromote(table, item, value)) excess += StubTable.SavedBy(item);
             if (--left == 0) return true;
         }
 
-        return _copied is not null || (excess > 0 && _fruitless is not null);
+        if (!HasTiering && !IsPreloading) LeaveUnlessNeeded();
+        return IsPreloading || _copied is not null || (excess > 0 && _fruitless is not null);
     }
+
+    /// <summary>Returns the number of preloaded values once, after the preloading has ended; otherwise 0.</summary>
+    public long TakePreloadedCount() => IsPreloading ? 0 : Interlocked.Exchange(ref _preloaded, 0);
 
     /// <summary>Returns the current stub for an earlier one, unless its key has been written, removed or promoted since.</summary>
     public (int Database, KeyTable Table, ColdItem Stub)? Find(ColdItem item)
     {
-        var (database, table) = _state.Tables.FirstOrDefault(found => found.Table.Heap.IsHomeOf(item));
+        var (database, table) = HomeOf(item);
         var stub = table?.FindStored(item.Key, table.Hash(item.Key)) as ColdItem;
         return stub?.Version == item.Version ? (database, table!, stub) : null;
     }
@@ -86,6 +105,16 @@ internal sealed class Residency : IDisposable
     }
 
     public void Dispose() => _files?.Dispose();
+
+    private void BeginPreloading() =>
+        _preloader = new ValuePreloader(_state, Values, (table, stub, value) => _preloaded += TryPromote(table, stub, value) ? 1 : 0);
+
+    private void LeaveUnlessNeeded()
+    {
+        if (_state.HasColdValues || !_state.Tables.All(static found => found.Table.Files.TryForgetValues())) return;
+        (_state.Residency, _copied) = (null, null);
+        Dispose();
+    }
 
     /// <summary>Drops the least recently used values of one sample, and returns the freed bytes.</summary>
     private long Drop(long excess)
@@ -112,14 +141,18 @@ internal sealed class Residency : IDisposable
         return freed;
     }
 
-    /// <summary>Makes a loaded value resident if its key has not changed since, and returns the added bytes.</summary>
-    private long Promote(ColdItem loaded, Item value)
+    private (int Database, KeyTable? Table) HomeOf(ColdItem item) => _state.Tables.FirstOrDefault(found => found.Table.Heap.IsHomeOf(item));
+
+    /// <summary>Makes a loaded value resident if its key still has that address.</summary>
+    private bool TryPromote(KeyTable table, ColdItem loaded, Item value)
     {
+        if (table.FindStored(loaded.Key, table.Hash(loaded.Key)) is not ColdItem stub) return false;
+
         // A value that a checkpoint is moving stays cold, because the new file may have only its key.
-        if (Find(loaded) is not var (_, table, stub) || table.Files.FindValue(stub.Location.Address) != loaded.Address) return 0;
+        if (table.Files.FindValue(stub.Location.Address) != loaded.Address) return false;
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
         _fruitless = 0;
-        return StubTable.SavedBy(stub);
+        return true;
     }
 
     /// <summary>Points stubs at the files into which a checkpoint has copied their values.</summary>
@@ -131,6 +164,9 @@ internal sealed class Residency : IDisposable
             {
                 _copied = null;
                 HoldNeededFiles();
+
+                // The stubs that were dirty, or were being moved, can be promoted only now.
+                if (!HasTiering) BeginPreloading();
                 return;
             }
 

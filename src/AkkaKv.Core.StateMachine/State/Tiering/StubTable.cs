@@ -37,11 +37,14 @@ internal sealed class StubTable
         ? Math.Max(0, SizeClass.BytesOf(header.Class) - SizeClass.BytesOf(HeaderFor(header).Class))
         : item.MemoryBytes - ObjectBytes - HeapSize.OfBytes(item.Key.Length);
 
-    public void Encode(ColdItem item, in KeyRecord stub)
+    /// <summary>Returns true if a file is one of the <see cref="Files"/>.</summary>
+    public bool RefersTo(ValueFile file) => _numbers.TryGetValue(file, out var number) && _counts[number] > 0;
+
+    /// <summary>Writes what the stub of a record has in place of the value.</summary>
+    public void Encode(in RecordHeader header, ValueAddress address, Span<byte> body)
     {
-        var header = item.Outline.Header;
         var lengths = header.ValueLength | (header.OrderLength << Body.ValueLengthBits);
-        MemoryMarshal.Write(stub.Value, new Body(NumberOf(item.Address.File), item.Address.Offset, lengths));
+        MemoryMarshal.Write(body, new Body(NumberOf(address.File), address.Offset, lengths));
     }
 
     /// <summary>For any thread. If the block is being reused, the result is null or wrong.</summary>

@@ -13,8 +13,15 @@ internal sealed class ValueBuilder(ColdItem cold) : ISnapshotItems
     /// <exception cref="SnapshotDamagedException">The bytes are not the item's value.</exception>
     public static Item Build(ColdItem item, FileBytes bytes, long start, long end)
     {
-        var builder = new ValueBuilder(item);
         using var cursor = new FileCursor(bytes, start, Math.Min(end, start + ValueDecoder.BytesMaxOf(item.Outline)), ReadAheadBytes);
+        return Build(item, cursor);
+    }
+
+    /// <summary>Decodes the value at a cursor.</summary>
+    /// <exception cref="SnapshotDamagedException">The bytes are not the item's value.</exception>
+    public static Item Build(ColdItem item, FileCursor cursor)
+    {
+        var builder = new ValueBuilder(item);
         new ValueDecoder(cursor, database: 0, builder, keepsBytes: true).Read(item.Outline, item.Key);
         return builder.Result!;
     }
