@@ -30,8 +30,8 @@ internal sealed class Residency : IDisposable
     /// <summary>The blocks whose stubs may refer to a replaced file; null once they have been looked at.</summary>
     private IEnumerator<(KeyTable Table, BlockAddress Address)>? _copied;
 
-    /// <summary>For how long the last dropped value had been unused.</summary>
-    private TimeSpan _droppedAfter;
+    /// <summary>When the last dropped value had been used. At first that is the start, as for all loaded keys.</summary>
+    private Usage _dropped;
 
     /// <summary>The blocks that have been sampled since one could be dropped; null if no block is left to try.</summary>
     private long? _fruitless = 0;
@@ -76,7 +76,7 @@ internal sealed class Residency : IDisposable
         {
             // A value that is used less often than those that it would displace stays cold, so a scan displaces none.
             var isAmple = excess + item.MemoryBytes <= -bytesMax / AmpleDivisor;
-            var isWanted = isAmple || item.Usage.IdleAt(_state.UsageClock) < _droppedAfter;
+            var isWanted = isAmple || item.Usage.IdleAt(_state.UsageClock) < _dropped.IdleAt(_state.UsageClock);
             if (isWanted && HomeOf(item).Table is { } table && TryPromote(table, item, value)) excess += StubTable.SavedBy(item);
             if (--left == 0) return true;
         }
@@ -130,11 +130,11 @@ internal sealed class Residency : IDisposable
         if (_fruitless >= blocks) _fruitless = null;
 
         var freed = 0L;
-        foreach (var (table, address, idle) in found.OrderByDescending(static one => one.Idle).Take(1 + (found.Count / SampledPerDrop)))
+        foreach (var (table, address, _) in found.OrderByDescending(static one => one.Idle).Take(1 + (found.Count / SampledPerDrop)))
         {
             if (freed >= excess) break;
             var item = table.Heap.Read(address, hash: 0)!;
-            (freed, _droppedAfter) = (freed + StubTable.SavedBy(item), idle);
+            (freed, _dropped) = (freed + StubTable.SavedBy(item), item.Usage);
             MakeStub(table, item);
         }
 
