@@ -42,7 +42,7 @@ internal sealed class SalvagedStorage
 
     /// <summary>
     /// Returns an empty state if no snapshot is readable. The log may still reach back to its first entry. The state may have
-    /// <see cref="LostKey"/>s if it was written with tiering.
+    /// <see cref="LostKey"/>s.
     /// </summary>
     public KeyValueState LoadSnapshot(ValueStore values)
     {
@@ -99,7 +99,7 @@ internal sealed class SalvagedStorage
     private KeyValueState? Load(string name, ClusterId cluster, ValueStore values)
     {
         using var snapshot = SnapshotFileReader.Open(_files, name);
-        if (snapshot.IsTiered) snapshot.Values = values;
+        snapshot.Values = values;
         return cluster == ClusterId.None || snapshot.ClusterId == cluster ? snapshot.ReadState() : null;
     }
 
