@@ -34,6 +34,7 @@ internal static class SortPattern
         var field = arrow < 0 ? default : suffix[(arrow + 2)..];
         if (!field.IsEmpty) suffix = suffix[..arrow];
         ReadOnlySpan<byte> key = [.. pattern[..star], .. element.Span, .. suffix];
+        if (!inputs.TryAdmitUnnamed(ref x, key)) return false;
         if (field.IsEmpty)
         {
             if (!inputs.TryFind(ref x, key, out var item, isNamed: false) || item?.Type != ItemType.String) return false;

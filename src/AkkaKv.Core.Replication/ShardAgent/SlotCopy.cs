@@ -45,6 +45,7 @@ internal sealed class SlotCopy : IDisposable
     private int _accepted;
 
     private long _copiedBytes;
+    private bool _isFirstRound = true;
 
     /// <summary>Counts the old versions in the queue and among the sent keys; null before the first lookup.</summary>
     private SlowRead? _read;
@@ -115,6 +116,7 @@ internal sealed class SlotCopy : IDisposable
         if (!HasUnreadKeys)
         {
             Keys = state.CountIn(_slots);
+            _isFirstRound = false;
             Largest = null;
             _largestBytes = -1;
             _names = _tracker.Take(_slots).GetEnumerator();
@@ -165,7 +167,7 @@ internal sealed class SlotCopy : IDisposable
     {
         var stored = state.TableOf(name.Database)?.FindStored(name.Key, name.Hash, ItemAccess.Copy);
         var item = stored is ColdItem cold
-            ? loaded?.Find(cold, ItemAccess.Copy) ?? (Values ??= new LoadedValues(state.Residency!.Values)).Find(cold, ItemAccess.Copy)
+            ? loaded?.Find(cold, ItemAccess.Copy) ?? (Values ??= new(state.Residency!.Values, isScan: true)).Find(cold, ItemAccess.Copy)
             : stored?.Pin();
         if (item is null && stored is not null)
         {
@@ -175,8 +177,11 @@ internal sealed class SlotCopy : IDisposable
         }
 
         if (item is not null && DataTypeTable.Find(item.Type, _records.Features) is null) Unsupported = name;
-        var held = item is not null && stored is not ColdItem && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null;
-        var found = new Found(name, item, held, IsCold: stored is ColdItem);
+
+        // A value that is not being written may be dropped at any time, which leaves the copy as its only owner.
+        var isCold = stored is ColdItem || (_isFirstRound && state.IsTiered && item is not null && DataFileFormat.IsSeparate(item));
+        var held = item is not null && !isCold && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null;
+        var found = new Found(name, item, held, isCold);
         _queue.Enqueue(found);
         _copiedBytes += found.CopiedBytes;
         _tracker.OnCopied(name);

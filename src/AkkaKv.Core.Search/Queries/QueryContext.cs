@@ -13,6 +13,9 @@ internal sealed record QueryContext(Features Features, int DefaultDialect)
     /// <summary>Null in the log.</summary>
     public IndexCounters? Counters { get; init; }
 
+    /// <summary>True in the log of a store with tiering, where a lookup may load a whole document however large it is.</summary>
+    public bool MayLoadDocuments { get; init; }
+
     /// <summary>Null unless FT.PROFILE runs the query.</summary>
     public QueryProfiler? Profiler { get; init; }
 
@@ -21,6 +24,7 @@ internal sealed record QueryContext(Features Features, int DefaultDialect)
         new(agreed?.Features ?? x.Features, agreed?.DefaultDialect ?? (int)x.Settings[SearchModule.DefaultDialect])
         {
             Local = x.Read.Local,
+            MayLoadDocuments = x.IsInLog && x.Log.Loads.IsLimited,
             Counters = x.Read.Local is null ? null : index.Index.Counters,
         };
 }

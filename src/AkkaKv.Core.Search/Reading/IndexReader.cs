@@ -111,7 +111,8 @@ internal sealed class IndexReader
     {
         var document = _snapshot.Load(key);
         Budget.Scan(key.Length);
-        Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, Page.OnlyPageBytesMax) / Limits.ElementBytes));
+        var copiedBytesMax = Context.MayLoadDocuments ? DataFileFormat.SeparateBytesMax : Page.OnlyPageBytesMax;
+        Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, copiedBytesMax) / Limits.ElementBytes));
         return (CollectionItem)document.AsOf(_snapshot.ExpiryTime)!;
     }
 

@@ -46,7 +46,7 @@ internal class DerivedState
     {
     }
 
-    /// <summary>Forgets what has been derived, because a key has changed unobserved. Called between entries.</summary>
+    /// <summary>Forgets what has been derived, because a key is unreadable. Called between entries.</summary>
     public virtual void Reset()
     {
     }

@@ -284,7 +284,7 @@ internal abstract class Operation : CommandSpec
         if (x.IsInLog) x.Budget.BeginCommand(this);
         if (_legacy is not null && !features.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && features.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
-        else if (x.IsInLog && x.Log.Loads.IsLimited) x.Log.Loads.Run(this, ref x);
+        else if (x.IsInLog && x.Log.Loads.AppliesTo(x.Keyspace.Table)) x.Log.Loads.Run(this, ref x);
         else Run(ref x);
         x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Observers.OnCommand is { } observer && !x.Budget.IsRefused)

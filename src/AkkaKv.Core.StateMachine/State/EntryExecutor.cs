@@ -72,6 +72,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         }
 
         Running = null;
+        context.Loads.EndEntry();
     }
 
     /// <summary>Executes a request at most once per session and sequence number (rule R9).</summary>

@@ -287,6 +287,7 @@ public sealed partial class KeyValueState
     internal void Exchange(KeyTable table, Item old, Item item)
     {
         BeginWrite();
+        if (old.Location.Address.IsObject) _appliedBytes += old.MemoryBytes; // A reader may now be the only owner of a dropped value.
         table.Exchange(old, item);
         _databases.Reclaimer.Retire(table.Heap, old);
         _databases.Reclaimer.Reclaim();

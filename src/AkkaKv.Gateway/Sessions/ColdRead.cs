@@ -11,7 +11,7 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
 {
     private LoadedValues? _values;
 
-    /// <summary>Null on a server without tiering.</summary>
+    /// <summary>Null if no value can be cold.</summary>
     public LoadedValues? Values => _values ??= context.View.State.Residency is { } residency ? new LoadedValues(residency.Values) : null;
 
     /// <inheritdoc cref="LoadedValues.IsIncomplete"/>

@@ -24,7 +24,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
 
     public DiskReserve Reserve => reserve;
 
-    /// <summary>Null unless the server has tiering.</summary>
+    /// <summary>Null if no value may ever be cold.</summary>
     public ValueStore? Values { get; set; }
 
     public ReadRetries Retries { get; set; } = new();

@@ -25,6 +25,7 @@ public sealed class ColdSlotMoveTests : IDisposable
     {
         _deployment.RunUntil(() => _disk.Values.Reads > 0);
         Assert.InRange(_disk.Values.Reads, 1, Keys / 2);
+        Assert.Equal((0, null), (_disk.Values.CacheBytes, _disk.Values.TryTakeAccessed()));
         for (var key = 0; key < Keys; key += 2) _deployment.Route($"APPEND {{a}}{key} !");
         _deployment.Settle();
 

@@ -18,6 +18,14 @@ internal struct CopiedItems
     private Dictionary<ItemLocation, Item>? _copies;
     private Dictionary<ItemLocation, byte[]>? _elements;
     private long _bytes;
+    private long _loadWork;
+
+    /// <summary>Pays for the value of a key that is no argument. Returns false if the command has been refused.</summary>
+    public bool TryAdmitUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key)
+    {
+        if (x.IsInLog) _loadWork += x.Log.Loads.UseUnnamed(ref x, key);
+        return _loadWork == 0 || x.Budget.TryAdmit(_loadWork / Limits.ElementWorkBytes, memoryBytes: 0);
+    }
 
     /// <summary>Gets the item of a key, or null. Returns false if the command has been refused, and must return without a reply.</summary>
     /// <param name="isNamed">False for a key that is no argument, so that the <see cref="LoadBudget"/> has not counted it.</param>

@@ -3,11 +3,23 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Bounds the memory that an entry needs for cold values (rule R38). A cheap command can load a large value, which stays in memory once it
-/// has changed. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated state machine.
+/// Bounds the memory and the work that an entry needs for cold values (rule R38). A cheap command can load a large value, which stays in
+/// memory once it has changed. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated
+/// state machine.
 /// </summary>
 internal sealed class LoadBudget
 {
+    /// <summary>The size of the <see cref="RecentValues"/> while the data fits into memory, and nothing is charged.</summary>
+    private const long RecentBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>Building a tree takes about this many times as long as reading its bytes.</summary>
+    private const int TreeFactor = 4;
+
+    private readonly RecentValues _recent = new();
+
+    /// <summary>The values of the running command that <see cref="_changedBytes"/> lacks, and those that it has.</summary>
+    private readonly List<(ValueIdentity Value, long Bytes, bool IsObject)> _uncounted = [];
+    private readonly Dictionary<ValueIdentity, bool> _isCounted = [];
     private long _bytesMax = long.MaxValue;
 
     /// <summary>The memory of the values that the entry's commands have named and may have changed.</summary>
@@ -29,6 +41,12 @@ internal sealed class LoadBudget
             (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
     }
 
+    public void EndEntry()
+    {
+        _recent.Clear();
+        _isCounted.Clear();
+    }
+
     /// <summary>Returns the memory that the keys may have on the smallest server. No value can be dropped during an entry.</summary>
     public long ResidentBytesOf(Databases databases, Features features)
     {
@@ -36,30 +54,65 @@ internal sealed class LoadBudget
         return IsLimited ? Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes)) : bytes;
     }
 
+    /// <summary>Returns false if no value of a table is cold, or counts as if it were.</summary>
+    public bool AppliesTo(KeyTable table) => IsLimited || table.Heap.Stubs.Count > 0;
+
+    /// <summary>Called before a command reads a key that is no argument. Returns the work, which has been charged.</summary>
+    public long UseUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key) =>
+        AppliesTo(x.Keyspace.Table) && FindSeparate(ref x, key) is { } item ? Use(ref x, item) : 0;
+
     /// <summary>Runs a command if its values fit. Any single value does.</summary>
     public void Run(Operation operation, ref Execution x)
     {
-        var (databases, table, readsValues) = (x.Log.Databases, x.Keyspace.Table, !operation.IgnoresValues(x.Arguments));
-        var (bytes, objectBytes, observedBytes) = (0L, 0L, 0L);
-        if (!operation.Is(CommandFlags.Script | CommandFlags.Composed) && (readsValues || table.Observer is not null))
+        var (databases, writes) = (x.Log.Databases, x.Log.Databases.Observers.Writes);
+        var (bytes, observedBytes) = operation.Is(CommandFlags.Script | CommandFlags.Composed) ? default : UseNamed(operation, ref x);
+        var excess = IsLimited ? bytes - DataFileFormat.SeparateBytesMax : 0;
+        if (excess <= 0 || x.Budget.TryHold(excess)) operation.Run(ref x);
+        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases, observedBytes);
+        _uncounted.Clear();
+    }
+
+    /// <summary>What this entry has written is resident.</summary>
+    private static Item? FindSeparate(ref Execution x, scoped ReadOnlySpan<byte> key) =>
+        x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key)) is { } item && item.Version != x.Index
+        && DataFileFormat.IsSeparate(item) ? item : null;
+
+    /// <summary>Returns the memory of the values that a command reads, and of those that an index would keep.</summary>
+    private (long Bytes, long ObservedBytes) UseNamed(Operation operation, ref Execution x)
+    {
+        var (table, readsValues, bytes, observedBytes) = (x.Keyspace.Table, !operation.IgnoresValues(x.Arguments), 0L, 0L);
+        if (!readsValues && table.Observer is null) return default;
+        foreach (var key in operation.Keys.In(x.Arguments))
         {
-            foreach (var key in operation.Keys.In(x.Arguments))
-            {
-                // What this entry has written is resident.
-                if (table.FindStored(key, table.Hash(key)) is not { } item || item.Version == x.Index) continue;
-                if (!DataFileFormat.IsSeparate(item)) continue;
-                if (table.Observer?.KeepsValueOf(item) == true) observedBytes += item.MemoryBytes;
-                if (!readsValues) continue;
-                bytes += item.MemoryBytes;
-                objectBytes += item.Location.Address.IsObject ? item.MemoryBytes : 0;
-            }
+            if (FindSeparate(ref x, key) is not { } item) continue;
+            if (table.Observer?.KeepsValueOf(item) == true) observedBytes += item.MemoryBytes;
+            if (!readsValues) continue;
+            Use(ref x, item);
+            bytes += item.MemoryBytes;
+            _uncounted.Add((ValueIdentity.Of(table, item), item.MemoryBytes, item.Location.Address.IsObject));
         }
 
-        var writes = databases.Observers.Writes;
-        if (bytes > DataFileFormat.SeparateBytesMax && !x.Budget.TryHold(bytes - DataFileFormat.SeparateBytesMax)) return;
-        operation.Run(ref x);
-        if (databases.Observers.Writes == writes) return;
-        _changedBytes += bytes + observedBytes;
-        databases.UndoLog.Reserve(objectBytes); // It counts the changed records by itself.
+        return (bytes, observedBytes);
+    }
+
+    /// <summary>The first values of an entry are free, because busy collections would otherwise pay in every entry.</summary>
+    private long Use(ref Execution x, Item item)
+    {
+        var isNew = _recent.TryAdd(x.Keyspace.Table, item, IsLimited ? _bytesMax : RecentBytesMax);
+        if (!isNew || !IsLimited || !_recent.HasOverflowed) return 0;
+        var work = item.MemoryBytes * (item.Type == ItemType.String ? 1 : TreeFactor);
+        x.Budget.ChargeBytes(work);
+        return work;
+    }
+
+    private void CountChanges(Databases databases, long observedBytes)
+    {
+        _changedBytes += observedBytes;
+        foreach (var (value, bytes, isObject) in _uncounted)
+        {
+            if (!_isCounted.TryAdd(value, true)) continue;
+            _changedBytes += bytes;
+            if (isObject) databases.UndoLog.Reserve(bytes); // It counts the changed records by itself.
+        }
     }
 }

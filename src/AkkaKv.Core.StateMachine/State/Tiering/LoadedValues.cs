@@ -4,7 +4,8 @@ namespace AkkaKv.Core.State;
 /// The cold values of one read or one entry, for a thread that must not wait for the disk. An attempt collects those that are missing.
 /// They are then loaded together, and the next attempt looks its keys up again. Used by one thread at a time.
 /// </summary>
-internal sealed class LoadedValues(ValueStore store)
+/// <param name="isScan">True for values that are needed only once. They are neither cached nor promoted.</param>
+internal sealed class LoadedValues(ValueStore store, bool isScan = false)
 {
     /// <summary>One batch occupies at most this many readers.</summary>
     private const int ParallelMax = 8;
@@ -51,7 +52,7 @@ internal sealed class LoadedValues(ValueStore store)
     /// <inheritdoc cref="IValueReaders.Start" path="/param"/>
     public void Load(bool isForLog, Action onLoaded)
     {
-        var loads = _missing.ConvertAll(item => _loads[item.Address] = store.Share(item));
+        var loads = _missing.ConvertAll(item => _loads[item.Address] = isScan ? new ValueLoad(item) : store.Share(item));
         _missing.Clear();
         _pending = loads.Count;
         var taken = 0;
@@ -62,8 +63,8 @@ internal sealed class LoadedValues(ValueStore store)
         {
             if (_isCancelled) return;
             var number = Interlocked.Increment(ref taken) - 1;
-            loads[number].Run(isMiss: !isForLog);
-            store.OnAccessed(loads[number].Item, loads[number].Value);
+            loads[number].Run(isMiss: !isForLog && !isScan);
+            if (!isScan) store.OnAccessed(loads[number].Item, loads[number].Value);
             if (number + ParallelMax < loads.Count) store.Readers.Start(RunNext, isForLog);
             if (Interlocked.Decrement(ref _pending) == 0) onLoaded();
         }

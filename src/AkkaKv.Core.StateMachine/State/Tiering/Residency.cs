@@ -113,6 +113,7 @@ internal sealed class Residency : IDisposable
     {
         if (_state.HasColdValues || !_state.Tables.All(static found => found.Table.Files.TryForgetValues())) return;
         (_state.Residency, _copied) = (null, null);
+        Values.Clear();
         Dispose();
     }
 

@@ -17,7 +17,7 @@ internal sealed class ValueLoad(ColdItem item)
 
     public ColdValueException? Failure => _failure;
 
-    public static long BytesOf(ColdItem item) => item.MemoryBytes + OverheadBytes;
+    public static long BytesOf(Item item) => item.MemoryBytes + OverheadBytes;
 
     /// <summary>Reads the value, or waits for the thread that does. It does not throw if the value is unreadable.</summary>
     public void Run() => Run(isMiss: false);

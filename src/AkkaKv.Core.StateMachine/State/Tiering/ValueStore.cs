@@ -13,6 +13,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ValueAddress, ValueLoad> _cache = [];
+    private readonly Dictionary<ValueAddress, ValueLoad> _kept = [];
     private readonly Queue<ValueAddress> _oldestFirst = new();
     private readonly Queue<ColdItem> _accessed = new();
 
@@ -109,8 +110,33 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     {
         lock (_lock)
         {
+            if (_kept.GetValueOrDefault(item.Address) is { Failure: null } kept) return kept;
             if (!_cache.TryGetValue(item.Address, out var load)) MakeRoomFor(item);
             return load is { Failure: null } ? load : _cache[item.Address] = new ValueLoad(item);
+        }
+    }
+
+    /// <summary>Has a value stay in memory from its next load until <see cref="ReleaseKept"/>.</summary>
+    public void Keep(ColdItem item)
+    {
+        if (ForEntry?.ValueAt(item.Address) is not null) return;
+        lock (_lock) _kept[item.Address] = Share(item);
+    }
+
+    public void ReleaseKept()
+    {
+        lock (_lock) _kept.Clear();
+    }
+
+    /// <summary>Empties the cache, because no value is cold any longer.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _cache.Clear();
+            _oldestFirst.Clear();
+            _accessed.Clear();
+            (_largestAccessed, _cacheBytes) = (null, 0);
         }
     }
 

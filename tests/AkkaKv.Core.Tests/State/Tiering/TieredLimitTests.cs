@@ -116,6 +116,42 @@ public sealed class TieredLimitTests
         Assert.InRange(Keys - _log.State.TableOf(0)!.Count, 1, 5);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(DataMax * 10)]
+    public void A_script_reads_the_values_that_it_alternates_between_once(long dataMax)
+    {
+        Fill("HSET # a LONG");
+        if (dataMax > 0) Limit(dataMax, EvictionPolicy.NoEviction);
+
+        Assert.Equal("1", _log.Do("EVAL", "for i = 1, 999 do redis.call('HLEN', 'key' .. i % 2 .. ':') end return 1", "0"));
+        Assert.Equal(2, _disk.Values.Reads);
+    }
+
+    [Theory]
+    [InlineData("EVAL|for i = 1, 3000 do redis.call('HLEN', 'key' .. i % 100 .. ':') end|0")]
+    [InlineData("SORT|names|BY|*->absent")]
+    public void Reading_more_values_than_an_entry_keeps_counts_as_work(string command)
+    {
+        Fill("HSET # a LONG");
+        _log.Do(["RPUSH", "names", .. Enumerable.Range(0, 30).SelectMany(static _ => ForAllKeys("#"))]);
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+
+        Assert.Equal(TestLog.TooLarge, _log.Do(command.Split('|')));
+        Assert.InRange(_disk.Values.Reads, 10, 200);
+    }
+
+    [Fact]
+    public void A_value_counts_once_however_many_commands_derive_keys_from_it()
+    {
+        Fill("RPUSH # a LONG");
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+
+        _log.RunEvenIfLarge(static writer => writer.Transaction([], ForAllKeys("SORT key0: BY nosort LIMIT 0 1 STORE #first")));
+
+        Assert.Equal(2 * Keys, _log.State.TableOf(0)!.Count);
+    }
+
     private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
 
     private void Fill(string command)
