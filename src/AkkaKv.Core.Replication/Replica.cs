@@ -864,6 +864,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Does a little of the work that no entry causes. Returns true if there is more.</summary>
     private bool StepBetweenEntries(Instant now)
     {
+        if (_applier.Failure is not null && !_divergence.HasMismatch) _values.Answer(State, _acceptor.Promised);
         if (IsExecutingLargeWork || State.IsMetadataOnly) return false;
         if (!IsDiverged) _values.Step(State, _acceptor.Promised, _rosters.Committed.Voters.Without(_settings.Self), now);
         return _applier.StepResidency() | State.Compact() | StepDerivedState();

@@ -65,6 +65,8 @@ public sealed class ScenarioTests
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
         ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
+        ["an entry does not wait for a repair"] =
+            (TieringScenarios.EachServerHasAnotherDamagedValue, TieringScenarios.Plan, "R38: intact copies exist"),
         ["withdrawn requests keep waiting"] =
             (CacheScenarios.WaitingClientsDisconnect, CacheScenarios.Plan with { IsCurrentLevel = true }, "R27: a withdrawn"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),

@@ -19,6 +19,9 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     /// <summary>See <see cref="ChecksumRound.IsDisputed"/>.</summary>
     public bool IsDisputed { get; private set; }
 
+    /// <summary>True if the current state has been found to differ from the majority's.</summary>
+    public bool HasMismatch => _detector.Mismatch is not null;
+
     /// <summary>Starts over with a state that was recovered, installed or loaded.</summary>
     public void OnState(KeyValueState state) => _detector.Reset(state.AppliedIndex, state.IsMetadataOnly ? null : state.Checksum);
 

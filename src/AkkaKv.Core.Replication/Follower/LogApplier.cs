@@ -7,10 +7,13 @@ internal sealed class LogApplier(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, EntryTracer tracer, LeaderWatch watch,
     RequestForwarder forwarder, Ready ready, KeyValueState state, ValueStore? values = null)
 {
-    private readonly EntryLoader _loader = new(settings, ready);
+    private readonly EntryLoader _loader = new(settings, rules, clock, ready);
     private readonly StalledReadDetector _stalls = new();
     private RunningWork? _running;
     private bool _hasDerived;
+
+    /// <summary>The damaged value at which a build of the derived state has failed. None begins until it is repaired or gone.</summary>
+    private ColdItem? _underivable;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
     private bool _isResting;
@@ -34,7 +37,8 @@ internal sealed class LogApplier(
     public ColdValueException? Failure { get; private set; }
 
     /// <inheritdoc cref="StalledReadDetector.IsStalled(long, int, Instant)"/>
-    public bool AreReadsStalled => values is not null && _stalls.IsStalled(values, clock.Now);
+    public bool AreReadsStalled =>
+        values is not null && (_stalls.IsStalled(values, clock.Now) || _loader.FailingSince + StalledReadDetector.Timeout <= clock.Now);
 
     public ServiceClock ServiceClock { get; } = new();
 
@@ -42,7 +46,7 @@ internal sealed class LogApplier(
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
     /// <summary>The end of a wait for memory, disk space or values, during which nothing is applied; null if there is none.</summary>
-    public Instant? PausedUntil => _loader.IsLoading ? Instant.Never : Gate.ClosedUntil;
+    public Instant? PausedUntil => Gate.ClosedUntil ?? _loader.WaitsUntil;
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
 
@@ -68,7 +72,7 @@ internal sealed class LogApplier(
     public bool TryApply(LogIndex commit, Action onApplied)
     {
         Gate.Open();
-        if (commit <= Applied || IsBusy || _loader.IsLoading || !Gate.TryPass(State)) return false;
+        if (commit <= Applied || IsBusy || (_loader.WaitsUntil is { } until && clock.Now < until) || !Gate.TryPass(State)) return false;
 
         settings.Heap.CollectGarbage();
         var bytes = 0L;
@@ -97,7 +101,9 @@ internal sealed class LogApplier(
     {
         if (State.IsMetadataOnly) return false;
         if (Gate.Residency.MustWait(State)) return true;
+        if (_underivable is not null && State.Residency?.Find(_underivable) is not null) return false;
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
+        _underivable = null;
         var mayWait = State.HasColdValues && derived.ReadsValues;
         var hasWorked = mayWait ? _hasDerived : derived.Step(mayBuild);
         if ((mayWait || derived.NeedsLongStep) && !_isResting)
@@ -114,7 +120,7 @@ internal sealed class LogApplier(
         return hasMore;
     }
 
-    public void OnValuesLoaded() => _loader.IsLoading = false;
+    public void OnValuesLoaded() => _loader.OnLoaded();
 
     public void OnFlushed()
     {
@@ -129,9 +135,8 @@ internal sealed class LogApplier(
         var (now, running, wasLong) = (clock.Now, _running!, ServiceClock.IsPaused);
         var took = wasLong ? ServiceClock.Resume(now) : default;
         running.Complete(forwarder);
-        if (running.Failure is { } failure) GiveUp(failure);
-        if (running.Work is LargeDerivationStep step) _hasDerived = step.HasWorked;
-        else _loader.EndEntry(State);
+        if (running.Work is LargeDerivationStep step) EndDerivation(step, running.Failure);
+        else EndEntry(running.Failure);
         (_running, _isResting) = (null, true);
         if (!wasLong) return;
         BusyUntil = now;
@@ -158,8 +163,17 @@ internal sealed class LogApplier(
         return true;
     }
 
-    private void GiveUp(ColdValueException failure)
+    /// <summary>A step that has stopped halfway has changed no data, so only the derived state is given up.</summary>
+    private void EndDerivation(LargeDerivationStep step, ColdValueException? failure)
     {
+        (_hasDerived, _underivable) = (step.HasWorked, failure is { IsDamage: true } ? failure.Item : null);
+        if (failure is not null) State.Derived.Reset();
+    }
+
+    private void EndEntry(ColdValueException? failure)
+    {
+        _loader.EndEntry(State);
+        if (failure is null) return;
         if ((State.Stores.Roster ?? settings.Roster).Members.Length == 1) throw failure;
         (Failure, State.IsMetadataOnly) = (failure, true);
     }

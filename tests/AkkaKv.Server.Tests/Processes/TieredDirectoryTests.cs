@@ -44,9 +44,12 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         }
     }
 
-    [Fact]
-    public async Task Salvage_drops_and_names_only_the_keys_whose_values_are_damaged()
+    [Theory]
+    [InlineData(Settings)]
+    [InlineData("log-retention = 0")]
+    public async Task Salvage_drops_and_names_only_the_keys_whose_values_are_damaged(string settings)
     {
+        Cluster.Configure(settings);
         await FillAsync();
         Write(["SET", "key2", "new"], ["APPEND", "key0", "x"], ["HSET", "doc", "more", "x"], ["SET", "later", "1"]);
         Write(["APPEND", "key4", "x"], ["SET", "key4", "new"], ["APPEND", "key4", "er"], ["SET", "key0", "wrong", "NX"]);
@@ -63,6 +66,21 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         using var client = Server.Connect();
         Assert.Equal([":0", ":3", ":1", $":{Keys - 1}"], client.Ask("EXISTS key0 key1 doc", "STRLEN key2", "EXISTS later", "DBSIZE"));
         Assert.Equal((ValueOf(3), "newer", "1"), (Server.Ask("GET key3"), Server.Ask("GET key4"), Server.Ask("GET key5")));
+    }
+
+    [Fact]
+    public async Task A_damaged_document_stops_only_the_build_of_its_index()
+    {
+        await FillAsync();
+        Server.Kill();
+        Damage(Keys);
+        await Cluster.StartAllAsync();
+        await Server.Process.WaitForOutputAsync("such as that of the key 'doc'");
+
+        Write(["FT.DROPINDEX", "index"]);
+        Write(["DEL", "doc"], ["HSET", "doc2", "text", "a"], ["FT.CREATE", "index", "SCHEMA", "text", "TAG"]);
+
+        await Wait.UntilAsync(() => Server.Ask("FT.SEARCH index * NOCONTENT")?.Contains("doc2", StringComparison.Ordinal) == true);
     }
 
     [Fact]

@@ -62,6 +62,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool SwitchesTieringAtOnce { get; init; }
 
+    public bool AppliesDespiteDamage { get; init; }
+
     public bool IgnoresTurns { get; init; }
 
     public bool KeepsStalledTransfers { get; init; }
@@ -161,6 +163,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool LogsMemoryLimits => !OmitsMemoryLimits;
 
     public override bool GuardsTiering => !SwitchesTieringAtOnce;
+
+    public override bool WaitsForRepair => !AppliesDespiteDamage;
 
     public override bool WaitsForTurn => !IgnoresTurns;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Core.Replication;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.Tiering;
@@ -22,11 +23,8 @@ internal static class TieringScenarios
     /// <summary>An operator forgets the setting on one server. Later they delete most keys, and switch tiering off on purpose.</summary>
     public static void MemberReturnsWithoutTiering(ScenarioDriver driver)
     {
-        foreach (var server in driver.Servers) server.Tiering.FixedMode = TieringMode.DropsAll;
-        driver.Begin(0);
+        Fill(driver);
         var (leader, member) = (driver.Servers[0].Replica!, driver.Servers[2]);
-        driver.RunUntil(() => leader.State.IsTiered, "the limits gain tiering");
-        for (var key = 0; key < Keys; key++) driver.Execute(0, "SET", $"page{key}", $"{key}".PadLeft(ValueBytes));
 
         Restart(TieringMode.Off);
         if (leader.State.EvictedCount > 0) throw new SafetyViolationException("R38: keys were evicted for a server without tiering");
@@ -45,5 +43,31 @@ internal static class TieringScenarios
             member.Start();
             driver.Run(2_000);
         }
+    }
+
+    /// <summary>Three writes in a row each need a value that another server cannot read.</summary>
+    public static void EachServerHasAnotherDamagedValue(ScenarioDriver driver)
+    {
+        Fill(driver);
+        driver.Run(2_000);
+        foreach (var (number, server) in driver.Servers.Index())
+        {
+            var stubs = ServerTiering.StubsOf(server.Replica!.State);
+            server.Tiering.Damage(stubs.Single(stub => Encoding.ASCII.GetString(stub.Key) == $"page{number}"));
+        }
+
+        for (var key = 0; key < 3; key++) driver.Execute(2, "APPEND", $"page{key}", "!");
+        var last = driver.Servers[2].Replica!.State.LastLogIndex;
+        if (!driver.TryRunUntil(() => Array.TrueForAll(driver.Servers, server => server.Replica!.State.AppliedIndex >= last), 30_000))
+            throw new SafetyViolationException("R38: intact copies exist of all values, but the servers do not continue");
+        driver.Finish();
+    }
+
+    private static void Fill(ScenarioDriver driver)
+    {
+        foreach (var server in driver.Servers) server.Tiering.FixedMode = TieringMode.DropsAll;
+        driver.Begin(0);
+        driver.RunUntil(() => driver.Servers[0].Replica!.State.IsTiered, "the limits gain tiering");
+        for (var key = 0; key < Keys; key++) driver.Execute(0, "SET", $"page{key}", $"{key}".PadLeft(ValueBytes));
     }
 }

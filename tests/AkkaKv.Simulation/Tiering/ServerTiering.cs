@@ -77,7 +77,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
             read();
             return true;
         }
-        catch (ColdValueException failure) when (failure.IsDamage && cluster.Plan.DamagesValues)
+        catch (ColdValueException failure) when (failure.IsDamage && (cluster.Plan.DamagesValues || _damaged.Count > 0))
         {
             return false;
         }
@@ -87,20 +87,22 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     {
         Repairs += replica.Ready.Notices.Count(static notice => notice is Notice.ValuesRepaired);
         UnreadableStates += replica.Ready.Notices.Count(static notice => notice is Notice.StateUnreadable);
-        if (!IsVictim && UnreadableStates + replica.DamagedValues > 0)
+        if (_damaged.Count == 0 && UnreadableStates + replica.DamagedValues > 0)
             throw new SafetyViolationException($"R38: {server.Id} has lost a value, although its disk is intact");
         if (replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false, Residency: { } residency } }) return;
         if (Mode == TieringMode.DropsSome && random.Chance(0.1)) residency.Step(bytesMax: 0);
         if (!IsVictim || cluster.IsHealed || !random.Chance(0.01)) return;
         if (StubsOf(replica.State) is not { Count: > 0 } stubs) return;
         var stub = stubs[random.Next(stubs.Count)];
-        _damaged.Add((stub.Address.File.Id, stub.Address.Offset));
+        Damage(stub);
 
         // A read or a scrub may find the damage before a write does.
         if (random.Chance(0.3)) residency.Values.Prefetch(stub);
         if (random.Chance(0.3)) residency.Values.Files.MarkDamaged(stub.Address.File.Id);
         cluster.Trace.Log($"the value of {System.Text.Encoding.ASCII.GetString(stub.Key)} is damaged at {server.Id}");
     }
+
+    public void Damage(ColdItem stub) => _damaged.Add((stub.Address.File.Id, stub.Address.Offset));
 
     /// <summary>Returns the stubs of the first database.</summary>
     public static List<ColdItem> StubsOf(KeyValueState state)

@@ -41,5 +41,5 @@ internal static class TieringSwitch
 
 /// <summary>A server without tiering belongs to a store whose data fits only with it. The host ends the process.</summary>
 internal sealed class TieringRequiredException(long bytes, long max) : Exception(
-    $"Without tiering, the data of this cluster needs {(bytes >> 20) + 1} MiB of memory, but max-memory and the heap of its smallest "
-    + $"server allow {max >> 20} MiB. Start this server with tiering = on");
+    $"Without tiering, the data of this cluster needs at least {(bytes >> 20) + 1} MiB of memory, but max-memory and the heap of its "
+    + $"smallest server allow {max >> 20} MiB. Start this server with tiering = on");
