@@ -160,7 +160,7 @@ internal static class InfoCommand
         Field(text, "scrub_last_time", storage.ScrubTime / 1000);
         Field(text, "damaged_files_found", storage.DamagedFiles);
         Field(text, "snapshot_damaged", storage.IsDamaged ? 1 : 0);
-        Field(text, "preloading_values", storage.ValuesToPreload);
+        Field(text, "values_to_preload", storage.ValuesToPreload);
         if (storage.Load is { Total: > 0 } load)
         {
             Field(text, "loading_total_bytes", load.Total);

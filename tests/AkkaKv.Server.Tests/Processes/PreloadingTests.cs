@@ -31,7 +31,7 @@ public sealed class PreloadingTests : ProcessTestBase
         Assert.DoesNotContain("tiering_", server.Ask("INFO memory"));
         client.Require("DEL", "damaged");
         await server.Process.WaitForOutputAsync("No damaged value is left");
-        Assert.Contains("preloading_values:0", server.Ask("INFO persistence"));
+        Assert.Contains("values_to_preload:0", server.Ask("INFO persistence"));
         var ends = client.RequireAll(Keys.ConvertAll(static key => (string[])["GETRANGE", $"k{key}", $"{Offset}", "-1"]));
         Assert.Equal(Keys.Select(static key => $"<{key}>"), ends.Select(static end => end.Text));
     }
