@@ -24,7 +24,7 @@ internal sealed class ApplyGate(ReplicationSettings settings, ProtocolRules rule
     /// <summary>While entries are held back, the time of the next attempt; otherwise null.</summary>
     public Instant? ClosedUntil { get; private set; }
 
-    /// <summary>Called when no entry is waiting.</summary>
+    /// <summary>Forgets the last wait. Called before each attempt to apply entries.</summary>
     public void Open() => (ClosedUntil, WaitsForDisk) = (null, false);
 
     /// <summary>Returns true if a batch of entries may be applied now.</summary>

@@ -7,7 +7,7 @@ internal sealed class RunningWork(ILargeWork work) : ILargeWork
 {
     public ILargeWork Work => work;
 
-    /// <summary>If not null, the state must be given up.</summary>
+    /// <summary>Why the work has stopped halfway; otherwise null.</summary>
     public ColdValueException? Failure { get; private set; }
 
     public void Execute()

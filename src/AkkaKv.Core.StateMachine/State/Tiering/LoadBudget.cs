@@ -17,8 +17,10 @@ internal sealed class LoadBudget
 
     private readonly RecentValues _recent = new();
 
-    /// <summary>The values of the running command that <see cref="_changedBytes"/> lacks, and those that it has.</summary>
+    /// <summary>The values that the running command reads. They are counted if it writes.</summary>
     private readonly List<(ValueIdentity Value, long Bytes, bool IsObject)> _uncounted = [];
+
+    /// <summary>The values that <see cref="_changedBytes"/> includes already.</summary>
     private readonly Dictionary<ValueIdentity, bool> _isCounted = [];
     private long _bytesMax = long.MaxValue;
 
@@ -54,7 +56,7 @@ internal sealed class LoadBudget
         return IsLimited ? Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes)) : bytes;
     }
 
-    /// <summary>Returns false if no value of a table is cold, or counts as if it were.</summary>
+    /// <summary>Returns true if a table has cold values, or if all servers have tiering.</summary>
     public bool AppliesTo(KeyTable table) => IsLimited || table.Heap.Stubs.Count > 0;
 
     /// <summary>Called before a command reads a key that is no argument. Returns the work, which has been charged.</summary>
