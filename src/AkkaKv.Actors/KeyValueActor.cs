@@ -424,7 +424,7 @@ internal sealed class KeyValueActor : ReplicationShell
             Self, success: success,
             failure: failure => failure switch
             {
-                LostValuesException => new ReplicaCallback(replica => _own!.OnLostValues(replica, transfer)),
+                ExternalValuesException => new ReplicaCallback(replica => _own!.OnExternalValues(replica, transfer)),
                 _ when Scrubber.AsDamage(failure) is { } damage => new TransferDamaged(transfer, damage),
                 _ => new Failed(failure),
             }));

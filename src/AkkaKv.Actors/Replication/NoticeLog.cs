@@ -88,7 +88,7 @@ internal static class NoticeLog
             case Notice.ValuesDamaged damaged:
                 log.Error(
                     "{0} values are damaged on disk, such as that of the key '{1}'. Reads of them fail until another server has sent them, "
-                    + "or they are set or deleted. Check the disk", damaged.Count, damaged.Key);
+                    + "their file is readable again, or they are set or deleted. Check the disk", damaged.Count, damaged.Key);
                 break;
             case Notice.ValuesPreloaded preloaded:
                 log.Info("Preloaded {0} values, and {1} are only on disk", preloaded.Count, preloaded.ColdCount);

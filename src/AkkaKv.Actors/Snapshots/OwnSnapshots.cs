@@ -61,7 +61,7 @@ internal sealed class OwnSnapshots(
         if (storage.SnapshotSize is { DataFiles: > 0 } current)
             schedule.OnCheckpointSize(size, current.OwnBytes);
         if (replica.AreValuesIntact)
-            storage.Snapshots.ReplaceLostValues(storage.Log.Base.Index);
+            storage.Snapshots.ReplaceExternalValues(storage.Log.Base.Index);
 
         // On a short disk, any change makes a snapshot due anyway.
         var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
@@ -120,8 +120,8 @@ internal sealed class OwnSnapshots(
         Report(damage);
     }
 
-    /// <summary>Ends a transfer of a snapshot that has lost values. The order or request for it is repeated.</summary>
-    public void OnLostValues(Replica replica, SnapshotTransfer transfer)
+    /// <summary>Ends a transfer of a snapshot that has external values. The order or request for it is repeated.</summary>
+    public void OnExternalValues(Replica replica, SnapshotTransfer transfer)
     {
         replica.OnSnapshotUnreadable(transfer);
         _lastTransfers.Remove(transfer.Peer);

@@ -3,8 +3,8 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Gets the cold values that are damaged on this server from the others, and answers their requests (rule R38). A key with the same version
-/// in the same table has the same value, because only a write changes a value that can be cold.
+/// Gets the cold values that are damaged on this server from the others or from its own disk, and answers their requests (rule R38). A key
+/// with the same version in the same table has the same value, because only a write changes a value that can be cold.
 /// </summary>
 /// <param name="nonce">Distinguishes the requests of this start from earlier ones.</param>
 internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, long nonce)
@@ -14,6 +14,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     public const int BatchBytesMax = 4 * 1024 * 1024;
 
     private readonly ValueResponder _responder = new(ready);
+    private readonly ValueRereader _rereader = new();
     private readonly Dictionary<long, ColdItem> _byId = [];
 
     /// <summary>The damaged values in the order in which they are asked for, with the number of their requests so far.</summary>
@@ -52,20 +53,20 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
         _answers.Clear();
         _answerBytes = 0;
 
+        _rereader.Step(state.Residency, now);
         if (now < _asksAt) return;
         if (state.Residency?.Values.Damage.Take() is { } damaged) List(damaged, state.Residency);
         if (_queue.Count == 0) return;
-        var bytes = Ask(state, epoch, [.. peers]);
+        var bytes = Ask(state, epoch, [.. peers], now);
         _asksAt = now + (settings.RetryInterval * Math.Max(1, bytes / BatchBytesMax));
     }
 
-    /// <summary>Unlike the address, this stays the same when a checkpoint writes the key as lost.</summary>
-    private static (ulong Hash, LogIndex Version) IdentityOf(ColdItem stub) => (stub.Hash, stub.Version);
+    private static ValueAddress AddressOf(ColdItem stub) => stub.Address;
 
     private void List(List<ColdItem> damaged, Residency residency)
     {
         var stubs = damaged.Select(item => residency.Find(item)?.Stub).OfType<ColdItem>();
-        var added = stubs.ExceptBy(_byId.Values.Select(IdentityOf), IdentityOf).Take(DamagedValues.CountMax - Count).ToList();
+        var added = stubs.ExceptBy(_byId.Values.Select(AddressOf), AddressOf).Take(DamagedValues.CountMax - Count).ToList();
         foreach (var stub in added)
         {
             _byId[++_lastId] = stub;
@@ -76,9 +77,9 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     }
 
     /// <summary>Requests the next batch, and returns its bytes.</summary>
-    private long Ask(KeyValueState state, Epoch epoch, ReplicaId[] peers)
+    private long Ask(KeyValueState state, Epoch epoch, ReplicaId[] peers, Instant now)
     {
-        var bytes = 0L;
+        var (batch, bytes) = (new List<ColdItem>(), 0L);
         for (var left = Math.Min(_queue.Count, BatchCountMax); left > 0 && bytes < BatchBytesMax; left--)
         {
             var (id, requests) = _queue.Dequeue();
@@ -89,14 +90,16 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
             }
 
             _queue.Enqueue((id, requests + 1));
+            batch.Add(item);
+            bytes += item.MemoryBytes;
             if (peers.Length == 0 || database >= Limits.DatabasesMax) continue;
             var request = new Message.RequestValue(
                 epoch, id, state.TablesSince, state.AppliedIndex, (byte)database, item.KeyArray, item.Version);
             ready.ToReplica(peers[requests % peers.Length], request);
-            bytes += item.MemoryBytes;
         }
 
         if (_queue.Count == 0) ready.Notices.Add(new Notice.ValuesRepaired());
+        _rereader.Offer(batch, now);
         return bytes;
     }
 

@@ -93,7 +93,7 @@ internal sealed class Checkpoint
             do items.ForEach(encoder.Add);
             while (table.TryTake(items));
             var keysOffset = encoder.Complete();
-            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset, [.. encoder.ValueOffsets]);
+            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset, encoder);
             writer.Complete(file, encoder.Digest);
             yield return file;
         }

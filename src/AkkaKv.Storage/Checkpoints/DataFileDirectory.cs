@@ -17,7 +17,6 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     private readonly Lock _lock = new();
     private readonly Dictionary<DataFileId, int> _holds = [];
     private readonly HashSet<DataFileId> _damaged = [];
-    private readonly HashSet<DataFileId> _preserved = [];
     private long _temporaries;
 
     public IFileSystem Files => files;
@@ -36,10 +35,13 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     public void AddExisting()
     {
         foreach (var name in files.List())
-        {
-            if (!FileNames.IsDataFile(name, out var id)) continue;
-            lock (_lock) _holds.TryAdd(id, 0);
-        }
+            if (FileNames.IsDataFile(name, out var id)) Add(id);
+    }
+
+    /// <summary>Registers a file at a start, so that it can be held. It may be missing.</summary>
+    public void Add(DataFileId id)
+    {
+        lock (_lock) _holds.TryAdd(id, 0);
     }
 
     /// <summary>
@@ -71,11 +73,6 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
             if (_holds.ContainsKey(id)) _damaged.Add(id);
     }
 
-    public void Preserve(DataFileId id)
-    {
-        lock (_lock) _preserved.Add(id);
-    }
-
     public bool Contains(DataFileId id)
     {
         lock (_lock) return _holds.ContainsKey(id);
@@ -86,9 +83,9 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         lock (_lock) return _damaged.Contains(id);
     }
 
-    public bool IsAnyDamaged(DataFileHold hold)
+    public bool IsAnyDamaged(IEnumerable<DataFileId> ids)
     {
-        lock (_lock) return _damaged.Count > 0 && _damaged.Overlaps(hold.Ids);
+        lock (_lock) return _damaged.Count > 0 && _damaged.Overlaps(ids);
     }
 
     /// <summary>Deletes the files that nothing holds. Those that a crash brings back are deleted by the next start.</summary>
@@ -99,7 +96,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         foreach (var id in unused)
         {
             lock (_namesLock)
-                if (TryForget(id) && !TrySetAside(id)) files.DeleteIfPresent(FileNames.DataFile(id));
+                if (TryForget(id)) files.DeleteIfPresent(FileNames.DataFile(id));
         }
     }
 
@@ -149,21 +146,6 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
         finally
         {
             ReadTimes.Add((long)Stopwatch.GetElapsedTime(started).TotalNanoseconds, times: 1);
-        }
-    }
-
-    private bool TrySetAside(DataFileId id)
-    {
-        lock (_lock)
-            if (!_preserved.Remove(id)) return false;
-        try
-        {
-            reserve.RunWithReserve(() => files.Rename(FileNames.DataFile(id), FileNames.SetAside(id)));
-            return true;
-        }
-        catch (StorageFailureException failure) when (failure.IsMissing || failure.IsDiskFull)
-        {
-            return false;
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class ReadRetries(Func<TimeSpan> now, Action<TimeSpan> sleep)
     /// <summary>The limit for errors that say nothing about the file, such as a lack of descriptors.</summary>
     public static readonly TimeSpan GiveUpAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>For this long, further errors of a damaged file are not waited for. It may have thousands of values.</summary>
+    /// <summary>An error that follows damage of its file within this time is damage at once. A file has thousands of values.</summary>
     public static readonly TimeSpan RememberedFor = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -33,11 +33,11 @@ internal sealed class ReadRetries(Func<TimeSpan> now, Action<TimeSpan> sleep)
     /// <param name="since">The time of the read's first failure; null if it must not be repeated.</param>
     public void WaitOrThrow(DataFileId id, long offset, StorageFailureException failure, TimeSpan? since)
     {
-        if (failure.IsIoError || failure.IsMissing)
+        var isLasting = Now - since >= DamageAfter || (_damagedAt.TryGetValue(id, out var at) && Now - at < RememberedFor);
+        if (isLasting && (failure.IsIoError || failure.IsMissing))
         {
-            if (Now - since >= DamageAfter) _damagedAt[id] = Now;
-            if (_damagedAt.TryGetValue(id, out var at) && Now - at < RememberedFor)
-                throw new SnapshotDamagedException(offset, failure.Message);
+            _damagedAt[id] = Now;
+            throw new SnapshotDamagedException(offset, failure.Message);
         }
 
         if (since is null || Now - since >= GiveUpAfter) throw new IOException(failure.Message, failure);

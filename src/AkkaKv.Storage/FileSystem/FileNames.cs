@@ -51,7 +51,6 @@ internal static class FileNames
     private const string LogSuffix = ".wal";
     private const string SnapshotPrefix = "snapshot-";
     private const string DataPrefix = "data-";
-    private const string SetAsidePrefix = "unreadable-";
     private const string SnapshotSuffix = ".kv";
 
     /// <summary>
@@ -67,9 +66,6 @@ internal static class FileNames
     public static string Snapshot(long index) => $"{SnapshotPrefix}{Padded(index)}{SnapshotSuffix}";
 
     public static string DataFile(DataFileId id) => $"{DataPrefix}{Padded(id.Checkpoint.Value)}-{id.Hash:x16}{SnapshotSuffix}";
-
-    /// <summary>Returns the name of a replaced data file from which some values could not be copied. No server reads it.</summary>
-    public static string SetAside(DataFileId id) => SetAsidePrefix + DataFile(id);
 
     /// <summary>Returns the name of a data file whose hash is not known yet.</summary>
     public static string NewDataFile(long number) => $"{SnapshotPrefix}part-{number}{Temporary}";
@@ -107,7 +103,7 @@ internal static class FileNames
     /// <summary>Returns whether a file belongs to the storage, and not merely to its directory.</summary>
     public static bool IsPartOfStorage(string name) =>
         name is Identity or Roster or Origin or Proof or Distrusted or Emptied or NextSegment
-        || IsSegment(name, out _) || IsPartOfSnapshot(name) || name.StartsWith(SetAsidePrefix + DataPrefix, StringComparison.Ordinal);
+        || IsSegment(name, out _) || IsPartOfSnapshot(name);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
 

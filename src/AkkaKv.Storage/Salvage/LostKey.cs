@@ -3,7 +3,7 @@ using AkkaKv.Storage.Checkpoints;
 
 namespace AkkaKv.Storage.Salvage;
 
-/// <summary>A key whose value is damaged on disk, or was already lost when its data file was written.</summary>
+/// <summary>A key whose value is damaged on disk.</summary>
 /// <param name="Database">The number that the table had when the key was found.</param>
 internal sealed record LostKey(int Database, KeyTable Table, byte[] Key)
 {

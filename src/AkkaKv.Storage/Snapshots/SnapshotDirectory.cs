@@ -70,7 +70,7 @@ internal sealed class SnapshotDirectory
         lock (_namesLock)
         {
             var reader = SnapshotFileReader.Open(_files, FileNames.Snapshot(index.Value));
-            (reader.Values, reader.Preload) = (DataFiles.Values, Preload);
+            (reader.Values, reader.Preload, reader.OnExternalFile) = (DataFiles.Values, Preload, DataFiles.Add);
             lock (_lock)
             {
                 // Nothing is registered, and nothing is deleted, before the log has been recovered.
@@ -135,20 +135,20 @@ internal sealed class SnapshotDirectory
     }
 
     /// <summary>
-    /// Has a snapshot's files with lost values replaced, so that it can be sent again. Called while no value is known to be damaged. If
-    /// there were more than could be listed, that checkpoint finds the next ones.
+    /// Has a snapshot's files with external values replaced, so that it can be sent again. Called while no value is known to be damaged.
+    /// If there were more than could be listed, that checkpoint finds the next ones.
     /// </summary>
-    internal void ReplaceLostValues(LogIndex index)
+    internal void ReplaceExternalValues(LogIndex index)
     {
         lock (_lock)
-            foreach (var id in _complete.GetValueOrDefault(index.Value)?.WithLostValues ?? []) DataFiles.MarkDamaged(id);
+            foreach (var id in _complete.GetValueOrDefault(index.Value)?.WithExternalValues ?? []) DataFiles.MarkDamaged(id);
     }
 
     /// <summary>Returns true if a snapshot or one of its data files is known to be damaged.</summary>
     internal bool IsDamaged(LogIndex index)
     {
         lock (_lock)
-            return _complete.TryGetValue(index.Value, out var stored) && (stored.IsDamaged || DataFiles.IsAnyDamaged(stored.Files));
+            return _complete.TryGetValue(index.Value, out var stored) && (stored.IsDamaged || DataFiles.IsAnyDamaged(stored.WithKeys));
     }
 
     /// <summary>Deletes all snapshots before <paramref name="index"/>. Open readers are not affected.</summary>
@@ -245,10 +245,11 @@ internal sealed class SnapshotDirectory
     private void Register(LogIndex index, long length, IReadOnlyList<DataFile> files, long writtenBytes, bool isFreshImport)
     {
         var size = new SnapshotSize(length, files.Count, files.Sum(static file => file.Length), writtenBytes);
-        var stored = new Stored(index, size, Hold(files.Select(static file => file.Id)))
+        var stored = new Stored(index, size, Hold(files.SelectMany(static file => file.ExternalFiles.Append(file.Id))))
         {
             IsFreshImport = isFreshImport,
-            WithLostValues = [.. files.Where(static file => file.HasLostValues).Select(static file => file.Id)],
+            WithKeys = [.. files.Select(static file => file.Id)],
+            WithExternalValues = [.. files.Where(static file => file.HasExternalValues).Select(static file => file.Id)],
         };
         lock (_lock)
         {
@@ -304,7 +305,10 @@ internal sealed class SnapshotDirectory
         /// <summary>True if it was received, and no other snapshot had its index.</summary>
         public bool IsFreshImport { get; init; }
 
-        public required DataFileId[] WithLostValues { get; init; }
+        /// <summary>The files that a start needs. The other <see cref="Files"/> have only external values.</summary>
+        public required DataFileId[] WithKeys { get; init; }
+
+        public required DataFileId[] WithExternalValues { get; init; }
 
         public bool IsDamaged { get; set; }
     }

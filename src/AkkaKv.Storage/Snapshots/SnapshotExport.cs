@@ -15,7 +15,7 @@ internal sealed class SnapshotExport : IDisposable
 
     /// <param name="manifest">Is disposed with the export, or at once if it is damaged.</param>
     /// <exception cref="DamagedDataException">The manifest is corrupt.</exception>
-    /// <exception cref="LostValuesException">The snapshot must not be sent.</exception>
+    /// <exception cref="ExternalValuesException">The snapshot must not be sent.</exception>
     public SnapshotExport(SnapshotFileReader manifest)
     {
         (_manifest, Length) = (manifest, manifest.Length);
@@ -23,7 +23,7 @@ internal sealed class SnapshotExport : IDisposable
         {
             foreach (var file in manifest.DataFiles)
             {
-                if (file.HasLostValues) throw new LostValuesException();
+                if (file.HasExternalValues) throw new ExternalValuesException();
                 _starts.Add(Length);
                 Length += file.Length;
             }

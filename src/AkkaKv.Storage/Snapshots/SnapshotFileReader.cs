@@ -58,6 +58,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <inheritdoc cref="SnapshotReader.Preload"/>
     internal PreloadRule Preload { get; set; } = PreloadRule.OnDemand;
 
+    /// <summary>Gets each of the <see cref="DataFile.ExternalFiles"/> before any key is loaded.</summary>
+    internal Action<DataFileId>? OnExternalFile { get; set; }
+
     internal Action? OnClosed { get; set; }
 
     /// <exception cref="DamagedDataException">The file is missing, or its header or length is invalid.</exception>
@@ -212,6 +215,7 @@ internal sealed class SnapshotFileReader : IDisposable
     {
         var scanner = new ManifestScanner();
         for (var number = 0L; number < _frames && !scanner.IsComplete; number++) scanner.Take(Load(number));
+        foreach (var id in scanner.Files.SelectMany(static file => file.ExternalFiles)) OnExternalFile?.Invoke(id);
         return scanner.Files;
     }
 }

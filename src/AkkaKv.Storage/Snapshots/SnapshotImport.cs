@@ -21,7 +21,7 @@ internal sealed class SnapshotImport(
     /// <summary>Writes the next bytes. After an exception, the import can only be disposed.</summary>
     /// <exception cref="StorageFailureException">The disk is full or has failed.</exception>
     /// <exception cref="DamagedDataException">A data file does not match the manifest.</exception>
-    /// <exception cref="SnapshotDamagedException">There are too many bytes, or values are lost.</exception>
+    /// <exception cref="SnapshotDamagedException">There are too many bytes, or values are external.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         var scanned = _scanner.Take(bytes);
@@ -58,7 +58,7 @@ internal sealed class SnapshotImport(
     {
         if (_completeFiles == _scanner.Files.Count) throw new SnapshotDamagedException(Length, "bytes follow its end");
         var (file, writer) = (_scanner.Files[_completeFiles], _manifest.DataFiles);
-        if (file.HasLostValues) throw new SnapshotDamagedException(Length, "it has lost values");
+        if (file.HasExternalValues) throw new SnapshotDamagedException(Length, "it has external values");
         var count = (int)Math.Min(bytes.Length, file.Length - writer.Length);
         writer.Write(bytes[..count]);
         if (writer.Length < file.Length) return count;

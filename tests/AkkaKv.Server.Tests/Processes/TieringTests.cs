@@ -62,22 +62,26 @@ public sealed class TieringTests : ProcessTestBase
     }
 
     [Fact]
-    public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_when_values_are_lost()
+    public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_while_values_are_unreadable()
     {
         var cluster = NewCluster(1, $"{Settings}, scrub-interval = 24s");
         await cluster.StartAllAsync();
         var server = cluster[1];
         await FillAsync(server);
 
-        var files = await RestartWithDamageAsync(server, 0, 1);
-        await Wait.UntilAsync(() => !files.Exists(File.Exists), timeout: TimeSpan.FromSeconds(20));
-        Assert.NotEmpty(Directory.GetFiles(server.DataDirectory, "unreadable-*"));
+        var files = await RestartWithDamageAsync(server, 0, 1, 3);
+        await server.Process.WaitForOutputAsync("The next snapshot replaces the file");
+        await server.Process.WaitForOutputAsync("values are damaged");
+        await CheckpointAsync(server);
         await RestartWithDamageAsync(server);
 
         using var client = server.Connect();
         Assert.Contains("the key 'key0' cannot be read", client.Do("MGET", "key2", "key0"));
         Assert.Equal([":2", ":1", "+OK"], client.Ask("EXISTS key0 key1", "DEL key0", $"SET key1 {ValueOf(1)}"));
+        Assert.Contains("cannot be read", client.Do("GET", "key3"));
+        await DamageAsync(server, [3], undoes: true);
         await server.Process.WaitForOutputAsync("No damaged value is left");
+        await Wait.UntilAsync(() => !files.Exists(File.Exists), timeout: TimeSpan.FromSeconds(20));
         AssertValues(server, firstKey: 1);
 
         await RestartWithDamageAsync(server, 2);
@@ -124,16 +128,16 @@ public sealed class TieringTests : ProcessTestBase
         return damaged;
     }
 
-    private static async Task<List<string>> DamageAsync(ServerUnderTest server, int[] keys)
+    private static async Task<List<string>> DamageAsync(ServerUnderTest server, int[] keys, bool undoes = false)
     {
         var damaged = new List<string>();
         foreach (var path in Directory.GetFiles(server.DataDirectory, "data-*"))
         {
             var bytes = await File.ReadAllBytesAsync(path);
-            var offsets = keys.Select(key => bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(ValueOf(key)))).ToList();
+            var offsets = keys.Select(key => bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(ValueOf(key)[..100]))).ToList();
             if (offsets.RemoveAll(static offset => offset < 0) == keys.Length) continue;
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
-            offsets.ForEach(offset => RandomAccess.Write(file, "/"u8, offset + 100));
+            offsets.ForEach(offset => RandomAccess.Write(file, undoes ? "."u8 : "/"u8, offset + 100));
             damaged.Add(path);
         }
 

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Tiering;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
@@ -48,6 +49,7 @@ internal sealed class CheckpointSchedule
                 case 2: Scrub(); break;
                 case 3: CleanWhileIdle(); break;
                 case < 7 when _store.State.Residency is { HasTiering: false }: CleanWhilePreloading(); break;
+                case 7 when _store.State.HasColdValues: LoseFileForSomeTime(); break;
                 default: Checkpoint(); break;
             }
         }
@@ -133,6 +135,35 @@ internal sealed class CheckpointSchedule
         Checkpoint();
         _store.Checkpoint();
         Tiering!.FinishPreloading(_store.State, _store.Reference);
+    }
+
+    /// <summary>A file of cold values is missing during checkpoints and starts. All values must be back when it returns.</summary>
+    private void LoseFileForSomeTime()
+    {
+        Tiering!.CloseView();
+        _store.Checkpoint();
+        StoreTiering.Settle(_store.State);
+        if (ServerTiering.StubsOf(_store.State) is not { Count: > 0 } stubs) return;
+        var name = FileNames.DataFile(_random.Pick(stubs).Address.File.Id);
+        _store.Disk.Rename(name, "away");
+        _store.Disk.SyncDirectory();
+        new Scrubber(_store.Storage, static _ => { }).Run(() => _store.State, new IoThrottle(pause: null));
+        _store.Checkpoint();
+        for (var left = _random.Next(3); left > 0; left--)
+        {
+            if (_random.Next(2) == 0) _store.RestartWithoutReading();
+            if (_random.Next(2) == 0) _store.Storage.Snapshots.ReplaceExternalValues(_store.State.AppliedIndex);
+            _store.Checkpoint();
+        }
+
+        _store.Disk.Rename("away", name);
+        _store.Disk.SyncDirectory();
+        if (_random.Next(2) == 0) _store.Restart();
+        for (var entries = _random.Pick([0, 30]); entries > 0; entries--) Change();
+        Checkpoint();
+        _store.Storage.Snapshots.ReplaceExternalValues(_store.Storage.Log.Base.Index);
+        _store.Checkpoint();
+        Events.Add("returned file");
     }
 
     /// <summary>Sends the current snapshot to another disk, while later checkpoints replace its files.</summary>

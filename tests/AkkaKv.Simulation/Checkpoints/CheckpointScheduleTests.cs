@@ -42,7 +42,7 @@ public sealed class CheckpointScheduleTests
         }
 
         string[] expected = ["on", "off", "drop", "promotion", "view", "damage", "crash in checkpoint", "full disk in checkpoint"];
-        Assert.Empty(expected.Concat(["all preloaded", "some preloaded"]).Except(events));
+        Assert.Empty(expected.Concat(["all preloaded", "some preloaded", "returned file"]).Except(events));
     }
 
     [Theory]

@@ -136,6 +136,17 @@ internal sealed class CheckpointedStore : IResultSink
         Start();
     }
 
+    /// <summary>Restarts right after a checkpoint, and needs no cold value.</summary>
+    public void RestartWithoutReading()
+    {
+        Disk.LosePower(PowerLoss.LosesAll);
+        var options = _options with { CreateValueStore = _tiering!.OnStarting(Disk), Preload = _tiering.DrawPreloadRule() };
+        Storage = ReplicaStorage.Open(_mutant.Disk(Disk), options, static file => file.ReadState());
+        State = Storage.Load(static file => file!.ReadState()).State;
+        Storage.Budget.State = (State.Size, State.AppliedIndex);
+        Storage.CleanUp();
+    }
+
     /// <summary>Opens a disk that has one of this store's snapshots or none, and checks its contents.</summary>
     public (ReplicaStorage Storage, KeyValueState State) Open(
         SimulatedFileSystem disk, Func<IDataFiles, ValueStore>? values = null, PreloadRule? rule = null)

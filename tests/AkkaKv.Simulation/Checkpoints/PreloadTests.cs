@@ -54,7 +54,7 @@ public sealed class PreloadTests : IValueReaders
     }
 
     [Fact]
-    public void A_damaged_value_stays_cold_and_stops_no_start_once_it_is_lost()
+    public void A_damaged_value_stays_cold_and_stops_no_start_once_it_is_external()
     {
         _store.Disk.FlipBit(_store.DataFiles[0], 8 * (10 * ValueBytes));
         var (storage, state) = Start(Untiered);
@@ -69,7 +69,7 @@ public sealed class PreloadTests : IValueReaders
         (_, state) = Start(PreloadRule.AtOnce);
         Preload(state, bytesMax: 0);
 
-        Assert.True(Assert.Single(ServerTiering.StubsOf(state)).Address.IsLost);
+        Assert.Equal(damaged.Address.File.Id, Assert.Single(ServerTiering.StubsOf(state)).Address.File.Id);
         Assert.Single(state.Residency!.Values.Damage.Take()!);
     }
 

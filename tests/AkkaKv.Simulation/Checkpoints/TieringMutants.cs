@@ -36,6 +36,14 @@ internal static class TieringMutants
                 if (state.Residency is { HasTiering: false, IsPreloading: true } residency) residency.Dispose();
             },
         },
+        new("a later manifest forgets the file of an external value", "has its value in a file that is not available")
+        {
+            Begin = static (storage, state) =>
+            {
+                state.TableOf(0)!.Files.ListFiles().ForEach(static file => file.ExternalFiles = []);
+                return storage.Checkpoints.Begin(state);
+            },
+        },
         new("a load counts as a write", "^R38: residency has made a key dirty")
         {
             BeforeResidencyStep = ForLoadedValues(static (_, table, now, _) => table.Files.OnChanging(now, now)),

@@ -18,8 +18,6 @@ internal sealed class SimulatedDataFiles(IDataFiles files, SimulatedFileSystem d
     /// <summary>True for a mutant that does not wait for an error to pass.</summary>
     public bool SkipsRetries { get; init; }
 
-    public void Preserve(DataFileId id) => files.Preserve(id);
-
     public bool TryRetain(DataFileId id) => files.TryRetain(id);
 
     public void Release(DataFileId id) => files.Release(id);

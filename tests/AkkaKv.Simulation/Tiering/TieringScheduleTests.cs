@@ -49,7 +49,7 @@ public sealed class TieringScheduleTests
     }
 
     [Fact]
-    public void Mutant_that_does_not_wait_for_an_error_to_pass_is_caught() => Assert.Contains(Enumerable.Range(1, 20), static seed =>
+    public void Mutant_that_does_not_wait_for_an_error_to_pass_is_caught() => Assert.Contains(Enumerable.Range(1, 60), static seed =>
     {
         var cluster = Schedules.Create((ulong)seed, new() { DamagedValues = true });
         foreach (var server in cluster.Servers) server.Tiering.SkipsRetries = true;

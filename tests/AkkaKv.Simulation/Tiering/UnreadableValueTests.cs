@@ -95,24 +95,46 @@ public sealed class UnreadableValueTests : IValueReaders
     }
 
     [Fact]
-    public void A_snapshot_with_lost_values_stays_on_its_server_until_they_are_deleted()
+    public void A_snapshot_with_external_values_stays_on_its_server_until_they_are_deleted()
     {
         var file = Stub("key").Address.File.Id;
         FailFor(1_000);
         ReplaceFile();
 
         Assert.Equal(ReadRetries.DamageAfter, _now);
-        Assert.Contains(FileNames.SetAside(file), _store.Disk.Names);
-        Assert.Throws<LostValuesException>(() => new SnapshotExport(_storage.OpenSnapshot()!));
-        Assert.Contains("lost values", Assert.Throws<SnapshotDamagedException>(ImportUnchecked).Message);
+        Assert.Contains(FileNames.DataFile(file), _store.Disk.Names);
+        Assert.False(_storage.IsSnapshotDamaged);
+        Assert.Throws<ExternalValuesException>(() => new SnapshotExport(_storage.OpenSnapshot()!));
+        Assert.Contains("external values", Assert.Throws<SnapshotDamagedException>(ImportUnchecked).Message);
         Checkpoint();
-        Assert.Throws<LostValuesException>(() => new SnapshotExport(_storage.OpenSnapshot()!));
+        Assert.Throws<ExternalValuesException>(() => new SnapshotExport(_storage.OpenSnapshot()!));
 
         LostKey.FindAll(_state).ToList().ForEach(key => key.Drop(_state));
-        _storage.Snapshots.ReplaceLostValues(_state.AppliedIndex);
+        _storage.Snapshots.ReplaceExternalValues(_state.AppliedIndex);
         Assert.True(_storage.IsSnapshotDamaged);
         Checkpoint();
         using var export = new SnapshotExport(_storage.OpenSnapshot()!);
+        Assert.DoesNotContain(FileNames.DataFile(file), _store.Disk.Names);
+    }
+
+    [Fact]
+    public void A_single_server_waits_for_a_missing_file_only_once_and_repairs_its_values_when_it_returns()
+    {
+        var rereader = new ValueRereader();
+        FailFor(300, SimulatedFileSystem.NoEntry);
+        ReplaceFile();
+        _onSleep = static () => Assert.Fail("a read waits again");
+
+        for (; Find("key") is ColdItem stub && _now.TotalSeconds < 310; _now += TimeSpan.FromSeconds(1))
+        {
+            rereader.Offer([stub], default(Instant) + _now);
+            _background.ForEach(static work => work());
+            _background.Clear();
+            rereader.Step(_state.Residency, default(Instant) + _now);
+        }
+
+        Assert.InRange(_now.TotalSeconds, 300, 306);
+        Assert.Equal(Value, Encoding.ASCII.GetString(Find("key").Value));
     }
 
     [Fact]

@@ -129,7 +129,7 @@ internal sealed partial class SimulatedServer
                 _readers.Add(open.Transfer, reader);
                 PostToReplica(() => replica.OnSnapshotOpened(open.Transfer, position, reader.Length));
             }
-            catch (LostValuesException)
+            catch (ExternalValuesException)
             {
                 PostToReplica(() => replica.OnSnapshotUnreadable(open.Transfer));
             }
@@ -186,7 +186,7 @@ internal sealed partial class SimulatedServer
             _storage!.Budget.State = (replica.State.Size, replica.State.AppliedIndex);
         if (_storage!.Budget.IsUpdateDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
-        if (replica.AreValuesIntact) _storage.Snapshots.ReplaceLostValues(_storage.Log.Base.Index);
+        if (replica.AreValuesIntact) _storage.Snapshots.ReplaceExternalValues(_storage.Log.Base.Index);
         if (_storage.IsSnapshotDamaged) BeginSnapshot(replica);
 
         // The server that drops everything always wants one. That is slow, and only needed under a memory limit.

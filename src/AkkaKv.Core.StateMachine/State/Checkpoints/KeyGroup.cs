@@ -40,8 +40,11 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     /// <summary>Null unless values may be cold.</summary>
     public ValueFile? Values { get; set; }
 
-    /// <summary>With <see cref="Values"/>, the offset of each item's value; 0 if it is not separate.</summary>
+    /// <summary>With <see cref="Values"/>, the offset of each item's value; 0 if it is external or not separate.</summary>
     public int[] ValueOffsets { get; set; } = [];
+
+    /// <inheritdoc cref="DataFile.ExternalFiles"/>
+    public IReadOnlyList<DataFileId> ExternalFiles { get; set; } = [];
 
     /// <summary>True once a durable manifest names the file. Until then it may be deleted again.</summary>
     public bool IsDurable { get; set; }
@@ -53,9 +56,6 @@ internal sealed class FileGroup(ushort number) : KeyGroup
 
     /// <summary>The share of <see cref="Length"/> that the live items have.</summary>
     public long LiveLength => Length - (long)((double)DeadBytes / ItemBytes * Length);
-
-    /// <summary>True if any item, live or dead, <see cref="ValueAddress.IsLost"/>.</summary>
-    private bool HasLostItems => ValueOffsets.AsSpan().ContainsAnyInRange(int.MinValue, -1);
 
     public bool IsLive(int entry) => entry / 8 < _live.Length && (_live[entry / 8] & (1 << (entry % 8))) != 0;
 
@@ -72,8 +72,7 @@ internal sealed class FileGroup(ushort number) : KeyGroup
     {
         var live = new byte[DataFile.BitmapBytesOf(ItemCount)];
         _live.AsSpan(0, Math.Min(_live.Length, live.Length)).CopyTo(live);
-        var hasLostValues = HasLostItems && ValueOffsets.Where((offset, entry) => offset < 0 && IsLive(entry)).Any();
-        return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live) { HasLostValues = hasLostValues };
+        return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live) { ExternalFiles = ExternalFiles };
     }
 
     /// <summary>Describes the file for the checkpoint that has written it, in which all of its items are live.</summary>
@@ -82,6 +81,6 @@ internal sealed class FileGroup(ushort number) : KeyGroup
         var file = Describe(database);
         Array.Fill(file.Live, byte.MaxValue);
         file.Live[^1] >>= (8 * file.Live.Length) - ItemCount;
-        return file with { HasLostValues = HasLostItems };
+        return file;
     }
 }

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class ManifestScanner
 {
-    private readonly byte[] _buffer = new byte[DataFile.EncodedBytesMax];
+    private byte[] _buffer = [];
     private Part _part = Part.Preamble;
     private long _partBytes = SnapshotFormat.PreambleBytes;
     private long _received;
@@ -38,7 +38,8 @@ internal sealed class ManifestScanner
         while (taken < bytes.Length && !IsComplete)
         {
             var count = (int)Math.Min(bytes.Length - taken, _partBytes - _received);
-            var fits = _partBytes <= _buffer.Length;
+            var fits = _partBytes <= DataFile.EncodedBytesMax;
+            if (fits && _buffer.Length < _partBytes) _buffer = new byte[_partBytes];
             if (fits) bytes.Slice(taken, count).CopyTo(_buffer.AsSpan((int)_received));
             taken += count;
             _received += count;

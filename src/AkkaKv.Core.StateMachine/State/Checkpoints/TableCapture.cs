@@ -47,6 +47,8 @@ internal sealed class TableCapture : ITableReader
             _current = _dirty = _files.BeginCapture(this);
             foreach (var file in files)
             {
+                // The key of an external value is a stub for as long as its item is live.
+                if (file.ExternalFiles.Count > 0) file.ExternalFiles = [.. file.ExternalFiles.Intersect(_coldFiles?.Ids ?? [])];
                 if (plan.Replaces(file)) _files.Dissolve(file, into: _copied);
                 else KeptFiles.Add(file.Describe(database));
             }
@@ -116,13 +118,13 @@ internal sealed class TableCapture : ITableReader
     }
 
     /// <summary>Records that the items since the last call have become a file.</summary>
-    public DataFile EndFile(DataFileId id, long length, long keysOffset, int[] valueOffsets)
+    public DataFile EndFile(DataFileId id, long length, long keysOffset, DataFileEncoder encoder)
     {
         lock (_files.Gate)
         {
             var file = _file!;
-            (file.Id, file.Length, file.KeysOffset, _file) = (id, length, keysOffset, null);
-            if (Values is not null) (file.Values, file.ValueOffsets) = (new ValueFile(Values, id, keysOffset), valueOffsets);
+            (file.Id, file.Length, file.KeysOffset, file.ExternalFiles, _file) = (id, length, keysOffset, encoder.ExternalFiles, null);
+            if (Values is not null) (file.Values, file.ValueOffsets) = (new ValueFile(Values, id, keysOffset), [.. encoder.ValueOffsets]);
             return file.DescribeAsNew(Database);
         }
     }

@@ -19,15 +19,16 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
     /// <summary>The most items in a file. A <see cref="Place"/> cannot name more.</summary>
     public const int CountMax = 1 << 16;
 
-    public const int EncodedBytesMax = FieldBytes + (CountMax / 8);
+    public const int EncodedBytesMax = FieldBytes + (CountMax / 8) + (CountMax * IdBytes);
 
-    private const int FieldBytes = 1 + 8 + 8 + 8 + 8 + 4 + 8;
+    private const int IdBytes = 8 + 8;
+    private const int FieldBytes = 1 + IdBytes + 8 + 8 + 4 + 8;
 
-    /// <summary>The bit of the encoded count that stands for <see cref="HasLostValues"/>.</summary>
-    private const int LostFlag = 1 << 30;
+    /// <summary>The files that have the external values of the live items. The manifest holds them, but they may be missing.</summary>
+    public IReadOnlyList<DataFileId> ExternalFiles { get; init; } = [];
 
-    /// <summary>True if the file has only the key of a live item. Such a checkpoint never leaves its server (rule R38).</summary>
-    public bool HasLostValues { get; init; }
+    /// <summary>A checkpoint with such a file never leaves its server (rule R38).</summary>
+    public bool HasExternalValues => ExternalFiles.Count > 0;
 
     public int LiveCount => Live.Sum(static bits => BitOperations.PopCount(bits));
 
@@ -38,13 +39,14 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
         file = null;
         if (payload.Length < FieldBytes) return false;
         var database = payload.TakeByte();
-        var id = new DataFileId(new LogIndex(payload.TakeInt64()), (ulong)payload.TakeInt64());
+        var id = TakeId(ref payload);
         var (length, keysOffset, count, itemBytes) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt32(), payload.TakeInt64());
-        (var hasLostValues, count) = ((count & LostFlag) != 0, count & ~LostFlag);
         if (id.Checkpoint < LogIndex.Zero || keysOffset <= 0 || keysOffset > length) return false;
-        if (count is <= 0 or > CountMax || payload.Length != BitmapBytesOf(count)) return false;
-        file = new DataFile(database, id, length, keysOffset, count, itemBytes, payload.ToArray()) { HasLostValues = hasLostValues };
-        return true;
+        if (count is <= 0 or > CountMax || payload.Length < BitmapBytesOf(count)) return false;
+        var (live, external) = (payload[..BitmapBytesOf(count)].ToArray(), new List<DataFileId>());
+        for (payload = payload[live.Length..]; payload.Length >= IdBytes;) external.Add(TakeId(ref payload));
+        file = new DataFile(database, id, length, keysOffset, count, itemBytes, live) { ExternalFiles = external };
+        return payload.IsEmpty;
     }
 
     public bool IsLive(int entry) => entry < Count && (Live[entry / 8] & (1 << (entry % 8))) != 0;
@@ -52,12 +54,20 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
     public void Encode(SnapshotBlockWriter block)
     {
         block.PutByte((byte)Database);
-        block.PutInt64(Id.Checkpoint.Value);
-        block.PutInt64((long)Id.Hash);
+        PutId(block, Id);
         block.PutInt64(Length);
         block.PutInt64(KeysOffset);
-        block.PutInt32(HasLostValues ? Count | LostFlag : Count);
+        block.PutInt32(Count);
         block.PutInt64(ItemBytes);
         block.Put(Live);
+        foreach (var id in ExternalFiles) PutId(block, id);
+    }
+
+    private static DataFileId TakeId(ref ReadOnlySpan<byte> payload) => new(new LogIndex(payload.TakeInt64()), (ulong)payload.TakeInt64());
+
+    private static void PutId(SnapshotBlockWriter block, DataFileId id)
+    {
+        block.PutInt64(id.Checkpoint.Value);
+        block.PutInt64((long)id.Hash);
     }
 }

@@ -79,7 +79,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         _separateCount++;
         var end = values.Offset + length;
         if (length == 0)
-            AddLost(outline, key, values);
+            AddExternal(entry, values);
         else if ((_verifier ?? _loader!.BeginSeparate(outline, key, (int)values.Offset)) is { } target)
             new ValueDecoder(values, _file.Database, target, keepsBytes: _loader is not null).Read(outline, key);
         else if (SkipsValues)
@@ -89,12 +89,12 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         return values.Offset == end;
     }
 
-    private void AddLost(in ItemOutline outline, ReadOnlySpan<byte> key, FileCursor values)
+    private void AddExternal(in KeyListEntry entry, FileCursor values)
     {
-        var header = outline.Header;
-        _onVerified?.Invoke(_file.Database, key, StateDigest.HashOf(header.Type, key, header.Version, header.ExpireAt));
-        if (_loader?.BeginSeparate(outline, key, start: null) is not null)
-            throw values.Damaged(ItemValidator.Describe(_file.Database, key, "has lost its value"));
+        var header = entry.Outline.Header;
+        _onVerified?.Invoke(_file.Database, entry.Key, StateDigest.HashOf(header.Type, entry.Key, header.Version, header.ExpireAt));
+        if (_loader?.TryAddExternal(entry) == false)
+            throw values.Damaged(ItemValidator.Describe(_file.Database, entry.Key, "has its value in a file that is not available"));
     }
 
     private void ReadBlocks(FileCursor values, long length)

@@ -30,6 +30,9 @@ internal sealed class DataFileEncoder
     /// <inheritdoc cref="FileGroup.ValueOffsets"/>
     public List<int> ValueOffsets { get; } = [];
 
+    /// <inheritdoc cref="DataFile.ExternalFiles"/>
+    public List<DataFileId> ExternalFiles { get; } = [];
+
     private long Offset => _block.Length + _values.Length;
 
     public void Add(Item item)
@@ -52,7 +55,7 @@ internal sealed class DataFileEncoder
         return keysOffset;
     }
 
-    /// <summary>One damaged value must not stop all checkpoints, so its key is written without it.</summary>
+    /// <summary>One damaged value must not stop all checkpoints, so it stays where it is.</summary>
     private static Item ReadUnlessDamaged(ColdItem item)
     {
         try
@@ -61,7 +64,6 @@ internal sealed class DataFileEncoder
         }
         catch (ColdValueException failure) when (failure.IsDamage)
         {
-            if (!item.Address.IsLost) item.Address.File.Store.Files.Preserve(item.Address.File.Id);
             return item;
         }
     }
@@ -77,19 +79,26 @@ internal sealed class DataFileEncoder
         }
     }
 
-    /// <param name="item">A stub if its value is lost.</param>
+    /// <param name="item">A stub if its value is external.</param>
     private void AddSeparately(Item item)
     {
         EndBlock();
         var start = Offset;
-        if (_store is not null) ValueOffsets.Add(item is ColdItem ? ValueAddress.OffsetOfLost(ValueOffsets.Count) : checked((int)start));
+        if (_store is not null) ValueOffsets.Add(item is ColdItem ? 0 : checked((int)start));
         if (item is not ColdItem) _values.WriteValue(item, start);
         _keys.WriteVarint(start - _endOfLastValue);
         _keys.WriteVarint(Offset - start);
+        if (item is ColdItem stub) AddExternal(stub.Address);
         ItemOutline.Of(item).WriteTo(_keys);
         _keys.Write(item.Key);
         _endOfLastValue = Offset;
         if (_keys.WrittenCount >= DataFileFormat.KeyListBytesTarget) EndKeyList();
+    }
+
+    private void AddExternal(ValueAddress address)
+    {
+        new ExternalAddress(address.File.Id, address.File.End, address.Offset).WriteTo(_keys);
+        if (!ExternalFiles.Contains(address.File.Id)) ExternalFiles.Add(address.File.Id);
     }
 
     private void EndBlock()

@@ -11,11 +11,12 @@ namespace AkkaKv.Core.State;
 ///            or: elements, auxiliary elements, both kinds as in a page, checksum u32
 /// key list   length i32, key entry..., checksum u32
 /// key entry  bytes between the previous value and this one, bytes of the value with its checksum, <see cref="ItemOutline"/>, key
+///            or: the same gap, 0, <see cref="ExternalAddress"/>, <see cref="ItemOutline"/>, key
 /// </code>
 /// The preamble and the blocks are those of <see cref="SnapshotFormat"/>, and their checksums use the offsets that they would have without
 /// the values. The other checksums are CRC-32C of the offset in the file and of the bytes. The manifest has the offset of the first key
-/// list. Items are numbered in the order of their blocks and values. A value of 0 bytes is <b>lost</b>: it was cold, and its earlier
-/// file was damaged.
+/// list. Items are numbered in the order of their blocks and values. The second kind of entry has an <b>external</b> value: it was cold and
+/// could not be read, so it has stayed in an earlier file.
 /// </summary>
 internal static class DataFileFormat
 {

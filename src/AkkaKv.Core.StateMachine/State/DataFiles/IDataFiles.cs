@@ -13,11 +13,6 @@ internal interface IDataFiles
     /// <summary>Has the next checkpoint replace a file.</summary>
     void MarkDamaged(DataFileId id);
 
-    /// <summary>Has a file set aside instead of deleted, because it may have the only copy of a value.</summary>
-    void Preserve(DataFileId id)
-    {
-    }
-
     /// <summary>Fills a span from a retained file.</summary>
     /// <param name="isRetry">True to bypass caches, and to wait for a bounded time until an error has passed.</param>
     /// <exception cref="SnapshotDamagedException">The file is truncated, or has stayed missing or unreadable.</exception>

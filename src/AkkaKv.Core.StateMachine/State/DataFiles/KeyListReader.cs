@@ -8,8 +8,11 @@ internal readonly ref struct KeyListEntry(int gap, int length, ItemOutline outli
     /// <summary>The bytes between the previous value and this one.</summary>
     public int Gap => gap;
 
-    /// <summary>The bytes of the value with its checksum; 0 if it is lost.</summary>
+    /// <summary>The bytes of the value with its checksum; 0 if it is external.</summary>
     public int Length => length;
+
+    /// <summary>Where the value is if the <see cref="Length"/> is 0.</summary>
+    public ExternalAddress External { get; init; }
 
     public ItemOutline Outline => outline;
 
@@ -31,13 +34,11 @@ internal sealed class KeyListReader(FileCursor keys) : IDisposable
         while (_start == _end && keys.Remaining > 0) ReadList();
         if (_start == _end) return false;
         ReadOnlySpan<byte> rest = _list.AsSpan(_start.._end);
-        if (!rest.TryTakeCount(out var gap) || !rest.TryTakeCount(out var length) || !ItemOutline.TryTake(ref rest, out var outline)
-            || outline.Header.KeyLength > rest.Length)
-        {
-            throw InvalidEntry();
-        }
-
-        entry = new KeyListEntry(gap, length, outline, rest[..outline.Header.KeyLength]);
+        ExternalAddress external = default;
+        if (!rest.TryTakeCount(out var gap) || !rest.TryTakeCount(out var length)) throw InvalidEntry();
+        if (length == 0 && !ExternalAddress.TryTake(ref rest, out external)) throw InvalidEntry();
+        if (!ItemOutline.TryTake(ref rest, out var outline) || outline.Header.KeyLength > rest.Length) throw InvalidEntry();
+        entry = new KeyListEntry(gap, length, outline, rest[..outline.Header.KeyLength]) { External = external };
         _start = _end - rest.Length + entry.Key.Length;
         return true;
     }

@@ -17,19 +17,30 @@ internal sealed class LiveItemLoader : ISnapshotItems
         (_file, _loader, _group) = (file, loader, table.Files.AddFile());
         (_group.Id, _group.Length, _group.KeysOffset) = (file.Id, file.Length, file.KeysOffset);
         (_group.ItemCount, _group.ItemBytes, _group.IsDurable) = (file.Count, file.ItemBytes, true);
+        _group.ExternalFiles = file.ExternalFiles;
         if (values is null) return;
         (_group.Values, _group.ValueOffsets) = (new ValueFile(values, file.Id, file.KeysOffset), new int[file.Count]);
     }
 
     /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
-    /// <param name="start">The offset of the value; null if it is lost.</param>
-    public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int? start)
+    public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int offset)
     {
         if (!MoveNext()) return null;
         if (_group.Values is not { } values) return _loader;
-        var offset = _group.ValueOffsets[_loader.Place.Entry] = start ?? ValueAddress.OffsetOfLost(_loader.Place.Entry);
+        _group.ValueOffsets[_loader.Place.Entry] = offset;
         _loader.AddCold(_file.Database, outline, key, new ValueAddress(values, offset));
         return null;
+    }
+
+    /// <summary>Adds the stub of an external value, and lists it for repair. Returns false if its file cannot be used.</summary>
+    public bool TryAddExternal(in KeyListEntry entry)
+    {
+        if (!MoveNext()) return true;
+        var (id, end, offset) = entry.External;
+        if (_group.Values?.Store is not { } store || !_file.ExternalFiles.Contains(id)) return false;
+        var address = new ValueAddress(new ValueFile(store, id, end), offset);
+        store.Damage.Add(_loader.AddColdItem(_file.Database, entry.Outline, entry.Key, address));
+        return true;
     }
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>

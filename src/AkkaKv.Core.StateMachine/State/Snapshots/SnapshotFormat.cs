@@ -31,8 +31,9 @@ namespace AkkaKv.Core.State;
 /// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)...
 /// Database   number u8                                                       for the following items, ascending; omitted for 0;
 ///                                                                            16 holds scripts; 17 to 33 are the staging area
-/// DataFile   database u8, checkpoint i64, hash u64, length i64, offset of the keys i64, items i32 (bit 30: lost values), their bytes i64,
-///            one bit per item that is set if it is live                      in a checkpoint, in place of Items and Database (level 7)
+/// DataFile   database u8, checkpoint i64, hash u64, length i64, offset of the keys i64, items i32, their bytes i64,
+///            one bit per item that is set if it is live,
+///            (checkpoint i64, hash u64)... of its external files             in a checkpoint, in place of Items and Database (level 7)
 /// Footer     items i64, preceding blocks i64                                 exactly one, last
 /// </code>
 /// A collection stores its element count instead of the value length, and its elements instead of the value. Each element is encoded as in

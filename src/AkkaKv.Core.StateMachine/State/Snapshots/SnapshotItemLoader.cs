@@ -97,7 +97,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     public void AddCold(int database, in ItemOutline outline, ReadOnlySpan<byte> key, ValueAddress address)
     {
         var keyspace = state.OpenForRestore(database);
-        if (outline is { Tree: null, Header.Fits: true } && !address.IsLost)
+        if (outline is { Tree: null, Header.Fits: true })
         {
             var stub = StubTable.HeaderFor(outline.Header);
             Span<byte> body = stackalloc byte[stub.ValueLength];
@@ -105,12 +105,19 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
             if (TryAddRecord(database, stub, key, body)) return;
         }
 
+        AddColdItem(database, outline, key, address);
+    }
+
+    /// <summary>Like <see cref="AddCold"/>, but adds the key at once, and returns its stub.</summary>
+    public ColdItem AddColdItem(int database, in ItemOutline outline, ReadOnlySpan<byte> key, ValueAddress address)
+    {
+        var keyspace = state.OpenForRestore(database);
         var item = new ColdItem(key.ToArray(), keyspace.Table.Hash(key), outline, address);
         _hasDuplicate |= keyspace.Table.FindStored(key, item.Hash) is not null;
-        if (_hasDuplicate) return;
+        if (_hasDuplicate) return item;
         keyspace.Put(null, item);
         keyspace.Table.Files.Move(item.Location.Address, item, Place);
-        if (address.IsLost) address.File.Store.Damage.Add(item);
+        return item;
     }
 
     public string? Complete()

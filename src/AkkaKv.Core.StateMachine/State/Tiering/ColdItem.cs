@@ -13,14 +13,7 @@ internal sealed record ValueFile(ValueStore Store, DataFileId Id, long End)
 }
 
 /// <summary>Where a separate value is on disk. Files never change, so an address always stands for the same version of one key.</summary>
-internal readonly record struct ValueAddress(ValueFile File, int Offset)
-{
-    /// <summary>True if the file has only the key.</summary>
-    public bool IsLost => Offset < 0;
-
-    /// <summary>Returns what stands for the offset of a lost value.</summary>
-    public static int OffsetOfLost(int entry) => ~entry;
-}
+internal readonly record struct ValueAddress(ValueFile File, int Offset);
 
 /// <summary>
 /// A key whose value is only on disk (rule R38). It has the sizes of the resident item, so no charge or limit can tell them apart. The

@@ -12,5 +12,5 @@ internal sealed class ColdValueException(ColdItem item, string reason, bool isDa
     public bool IsDamage => isDamage;
 
     /// <summary>The reply to a read.</summary>
-    public string Error => isDamage ? $"ERR {Message}. Unless another server repairs it, set or delete the key" : $"TRYAGAIN {Message}";
+    public string Error => isDamage ? $"ERR {Message}. Unless it is repaired, set or delete the key" : $"TRYAGAIN {Message}";
 }

@@ -12,7 +12,7 @@ internal sealed record PreloadRule(bool HasTiering, long BytesMin = 128 * 1024 *
     /// <summary>Loads no value before it is needed.</summary>
     public static PreloadRule OnDemand { get; } = new(HasTiering: true, BytesMin: long.MaxValue);
 
-    /// <summary>Loads all values with their keys, except in a file that has lost some.</summary>
+    /// <summary>Loads all values with their keys, except in a file that has external ones.</summary>
     public static PreloadRule AtOnce { get; } = new(HasTiering: false, ItemBytesMin: int.MaxValue);
 
     /// <summary>The rule for the snapshots that a running server receives.</summary>
@@ -31,7 +31,7 @@ internal sealed record PreloadRule(bool HasTiering, long BytesMin = 128 * 1024 *
 
     /// <summary>Returns true if the separate values of a file are loaded as stubs.</summary>
     public bool Defers(DataFile file) =>
-        HasTiering || file.HasLostValues || (file.KeysOffset < file.Length && file.ItemBytes / file.Count >= ItemBytesMin);
+        HasTiering || file.HasExternalValues || (file.KeysOffset < file.Length && file.ItemBytes / file.Count >= ItemBytesMin);
 
     private static long LiveBytesOf(DataFile file) => file.ItemBytes / file.Count * file.LiveCount;
 }

@@ -88,18 +88,18 @@ internal sealed class Residency : IDisposable
     /// <summary>Returns the number of preloaded values once, after the preloading has ended; otherwise 0.</summary>
     public long TakePreloadedCount() => IsPreloading ? 0 : Interlocked.Exchange(ref _preloaded, 0);
 
-    /// <summary>Returns the current stub for an earlier one, unless its key has been written, removed or promoted since.</summary>
+    /// <summary>Returns the current stub for an earlier one, if its key still has that address.</summary>
     public (int Database, KeyTable Table, ColdItem Stub)? Find(ColdItem item)
     {
         var (database, table) = HomeOf(item);
         var stub = table?.FindStored(item.Key, table.Hash(item.Key)) as ColdItem;
-        return stub?.Version == item.Version ? (database, table!, stub) : null;
+        return stub?.Address == item.Address ? (database, table!, stub) : null;
     }
 
     /// <summary>Gives a damaged stub its value, which the next checkpoint writes again with the rest of its file.</summary>
     public void Repair(KeyTable table, ColdItem stub, Item value)
     {
-        if (!stub.Address.IsLost) Values.Files.MarkDamaged(stub.Address.File.Id);
+        Values.Files.MarkDamaged(stub.Address.File.Id);
         table.Files.OnChanging(stub, stub);
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
     }
@@ -149,7 +149,7 @@ internal sealed class Residency : IDisposable
     {
         if (table.FindStored(loaded.Key, table.Hash(loaded.Key)) is not ColdItem stub) return false;
 
-        // A value that a checkpoint is moving stays cold, because the new file may have only its key.
+        // A value that a checkpoint is moving stays cold, because the new file may have only its address.
         if (table.Files.FindValue(stub.Location.Address) != loaded.Address) return false;
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
         _fruitless = 0;

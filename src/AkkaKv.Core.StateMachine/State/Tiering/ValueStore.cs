@@ -173,6 +173,19 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>Like <see cref="Read(ColdItem)"/>, but fails at once on an error that may pass.</summary>
     public Item ReadWithoutWaiting(ColdItem item) => Read(item, waits: false);
 
+    /// <summary>Repeats a failed read that nobody waits for, so it is no stall. Returns null if it fails, and lists any damage.</summary>
+    public Item? TryReadAgain(ColdItem item)
+    {
+        try
+        {
+            return Decode(item, isRetry: true);
+        }
+        catch (ColdValueException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the next item that was loaded, with its usage before that, unless its value has been forgotten since.</summary>
     public (ColdItem Item, Item Value)? TryTakeAccessed()
     {
@@ -224,15 +237,7 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>Finds out whether an error that nobody waits for is damage, so that the value is repaired. One runs at a time.</summary>
     private void Probe(ColdItem item)
     {
-        try
-        {
-            Decode(item, isRetry: true);
-        }
-        catch (ColdValueException)
-        {
-            // Any damage has been listed.
-        }
-
+        TryReadAgain(item);
         Volatile.Write(ref _probes, 0);
     }
 
@@ -242,7 +247,6 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
         if (!files.TryRetain(file.Id)) throw new ColdValueException(item, "the data has been replaced", isDamage: false);
         try
         {
-            if (item.Address.IsLost) throw new SnapshotDamagedException(0, "its file was damaged");
             return ValueBuilder.Build(item, (offset, bytes) => files.Read(file.Id, offset, bytes, isRetry), start, file.End);
         }
         catch (SnapshotDamagedException damage)

@@ -84,7 +84,7 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
             var encoder = new DataFileEncoder(table.Database, output, Values);
             for (; items.Count > 0; table.TryTake(items)) items.ForEach(encoder.Add);
             var keysOffset = encoder.Complete();
-            table.EndFile(id, output.WrittenCount, keysOffset, [.. encoder.ValueOffsets]);
+            table.EndFile(id, output.WrittenCount, keysOffset, encoder);
             _files[id] = output.WrittenSpan.ToArray();
         }
 

@@ -1,4 +1,4 @@
 namespace AkkaKv.Storage.Snapshots;
 
 /// <summary>A snapshot is not sent, because it lacks values of which the receiver may have the last copy (rule R38).</summary>
-internal sealed class LostValuesException() : Exception("the snapshot has lost values");
+internal sealed class ExternalValuesException() : Exception("the snapshot has external values");
