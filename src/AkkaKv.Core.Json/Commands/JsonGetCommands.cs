@@ -84,6 +84,8 @@ internal sealed class JsonMGet() : JsonCommand(
     521, "JSON.MGET key [key ...] path", "Returns the values at a path in several documents.", CommandFlags.ReadOnly,
     new KeySpec(1, -2, 1))
 {
+    internal override ValueUse ValueUse => ValueUse.InTurn;
+
     protected override string? Run(ref Execution x, WorkBudget budget)
     {
         if (ParsePath(x, x.Count - 1, budget, out var path) is { } error) return error;

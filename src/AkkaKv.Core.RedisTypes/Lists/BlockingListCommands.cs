@@ -16,6 +16,8 @@ internal abstract class BlockingListPopOperation(int code, string name, string s
     code, "list", name + " key [key ...] timeout", summary, CommandFlags.Write | CommandFlags.Blocking,
     new KeySpec(1, -2, 1)), IBlockingCommand
 {
+    internal sealed override ValueUse ValueUse => ValueUse.First;
+
     public ItemType ReadyType => ItemType.List;
 
     public KeySpec BlockingKeys => Keys;

@@ -48,6 +48,8 @@ internal sealed class LMPop() : ListMultiPopOperation(
 internal abstract class ListMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
     code, "list", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
+    internal sealed override ValueUse ValueUse => ValueUse.First;
+
     protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[countAt], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";

@@ -16,6 +16,8 @@ internal abstract class BlockingSortedSetPopOperation(int code, string name, str
     code, "sorted-set", name + " key [key ...] timeout", summary, CommandFlags.Write | CommandFlags.Fast | CommandFlags.Blocking,
     new KeySpec(1, -2, 1)), IBlockingCommand
 {
+    internal sealed override ValueUse ValueUse => ValueUse.First;
+
     public ItemType ReadyType => ItemType.SortedSet;
 
     public KeySpec BlockingKeys => Keys;

@@ -50,6 +50,8 @@ internal sealed class ZMPop() : SortedSetMultiPopOperation(
 internal abstract class SortedSetMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
+    internal sealed override ValueUse ValueUse => ValueUse.First;
+
     protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[countAt], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";

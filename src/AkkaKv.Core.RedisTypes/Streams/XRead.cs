@@ -15,6 +15,8 @@ internal sealed class XRead() : Operation(
     CommandFlags.ReadOnly | CommandFlags.MovableKeys | CommandFlags.Blocking,
     KeySpec.AfterKeyword("STREAMS", 1)), IBlockingCommand, IChangeLogCommand
 {
+    internal override ValueUse ValueUse => ValueUse.InTurn;
+
     public ItemType ReadyType => ItemType.Stream;
 
     public KeySpec BlockingKeys => Keys;
@@ -99,7 +101,7 @@ internal sealed class XRead() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = StreamReadOptions.Of(x.Arguments, isGroupRead: false);
-        var unread = new List<(int Key, StreamValue Stream, long Count)>();
+        var unread = new List<int>();
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
             if (x[i].SequenceEqual(ChangeLogKey.Name))
@@ -109,11 +111,7 @@ internal sealed class XRead() : Operation(
             }
 
             if (!x.TryFind<StreamValue>(x[i], out var stream)) return;
-            var id = x[i + options.Streams];
-            var count = IsNow(id) ? 0
-                : IsLast(id) ? Math.Min(1, stream.Count)
-                : Math.Min(options.Count, stream.CountAfter(x.Id(i + options.Streams)));
-            if (count > 0) unread.Add((i, stream, count));
+            if (Math.Min(options.Count, CountUnread(ref x, i + options.Streams, stream)) > 0) unread.Add(i);
         }
 
         if (unread.Count == 0)
@@ -123,16 +121,20 @@ internal sealed class XRead() : Operation(
         }
 
         x.Reply.Table(unread.Count);
-        foreach (var (key, stream, count) in unread)
+        foreach (var key in unread)
         {
-            if (x.Budget.IsExceeded) return;
-            var id = x[key + options.Streams];
+            // Keeping the streams from the first pass would keep all cold ones in memory.
+            if (x.Budget.IsExceeded || !x.TryFind<StreamValue>(x[key], out var stream)) return;
+            var count = CountUnread(ref x, key + options.Streams, stream);
+            if (count == 0) return; // The state has changed under a read, which is therefore repeated.
             x.Reply.Row();
             x.Reply.Bulk(x[key]);
-            var first = IsLast(id) ? stream.Count - 1 : stream.Count - stream.CountAfter(x.Id(key + options.Streams));
-            x.WriteEntries(stream.Elements.At(first), count);
+            x.WriteEntries(stream.Elements.At(stream.Count - count), Math.Min(options.Count, count));
         }
     }
+
+    private static long CountUnread(ref Execution x, int idAt, StreamValue stream) =>
+        IsNow(x[idAt]) ? 0 : IsLast(x[idAt]) ? Math.Min(1, stream.Count) : stream.CountAfter(x.Id(idAt));
 
     private static OwnedArguments With(RequestArguments arguments, ReadOnlySpan<byte> id) =>
         OwnedArguments.CopyReplacing(arguments, arguments.Count - 1, id);

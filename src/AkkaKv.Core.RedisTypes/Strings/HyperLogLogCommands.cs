@@ -61,6 +61,8 @@ internal sealed class PfCount() : Operation(
     79, "hyperloglog", "PFCOUNT key [key ...]", "Estimates the number of distinct elements in one or more HyperLogLogs.",
     CommandFlags.ReadOnly, KeySpec.All)
 {
+    internal override ValueUse ValueUse => ValueUse.InTurn;
+
     internal override void Run(ref Execution x)
     {
         if (!x.TryFindString(x[1], out var first)) return;

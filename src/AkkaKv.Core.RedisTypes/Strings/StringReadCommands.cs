@@ -9,6 +9,8 @@ internal sealed class MGet() : Operation(
     20, "string", "MGET key [key ...]", "Returns the values of several keys atomically.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsStrings, KeySpec.All)
 {
+    internal override ValueUse ValueUse => ValueUse.InTurn;
+
     internal override void Run(ref Execution x)
     {
         x.Reply.Array(x.Count - 1);

@@ -80,7 +80,7 @@ internal sealed class PinnedTransaction : IPinnedRead
             }
 
             x.Enter(command, new ReadContext(inputs, readSet) { CountsAsAccess = operation.CountsAsAccessIn(inputs) });
-            operation.Run(ref x);
+            readSet.Run(operation, ref x);
         }
 
         others?.RunAfter(_readSets.Count);

@@ -129,6 +129,10 @@ internal abstract class IndexRead(int code, string line, string summary, Command
             if (!x.IsInLog) budget.Poll(index.ThrowIfReleased);
             return Authorize(x, definition, budget) ?? Read(ref x, index, budget);
         }
+        catch (InsufficientMemoryException) when (budget.IsExhausted)
+        {
+            return null;
+        }
         catch (IndexVersionReleasedException)
         {
             return $"OOM the query of the index '{Errors.Quote(x[1])}' was ended, because the server has no memory left for the old "

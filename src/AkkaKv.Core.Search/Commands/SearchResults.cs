@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search.Commands;
 
@@ -76,9 +77,9 @@ internal sealed class SearchResults
         return rows;
     }
 
-    /// <summary>A small or cold hash is a copy, and a slice of it would keep a whole page.</summary>
+    /// <summary>A small or cold hash is a copy, and a short slice of it would keep a whole page.</summary>
     private static ReadOnlyMemory<byte>? Detach(CollectionItem? document, ReadOnlyMemory<byte>? value) =>
-        document is { Type: ItemType.Hash } && value is { } slice ? slice.ToArray().AsMemory() : value;
+        document is { Type: ItemType.Hash } && value is { Length: <= Page.OnlyPageBytesMax } slice ? slice.ToArray().AsMemory() : value;
 
     /// <summary>Puts the field of SORTBY first in its hash, as Redis does. It replaces a column with the same name.</summary>
     private static void MoveForward(List<NamedValue> fields, byte[] name, int columns)

@@ -109,7 +109,7 @@ internal sealed class IndexReader
     /// <summary>Returns a document that the query has found, without its expired fields.</summary>
     public CollectionItem Load(ReadOnlySpan<byte> key)
     {
-        var document = _snapshot.Load(key);
+        var document = _snapshot.Load(key, Budget);
         Budget.Scan(key.Length);
         var copiedBytesMax = Context.MayLoadDocuments ? DataFileFormat.SeparateBytesMax : Page.OnlyPageBytesMax;
         Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, copiedBytesMax) / Limits.ElementBytes));

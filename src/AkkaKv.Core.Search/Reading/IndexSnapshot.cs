@@ -1,4 +1,5 @@
 using AkkaKv.Core.Modules;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 
@@ -67,10 +68,18 @@ internal sealed class IndexSnapshot : IDerivedView
         };
 
     /// <summary>Returns a document of the index as it is stored, including what has expired.</summary>
-    public CollectionItem Load(ReadOnlySpan<byte> key)
+    /// <param name="budget">Holds the memory of the largest cold document outside the log. A query has one at a time.</param>
+    /// <exception cref="InsufficientMemoryException">The document is cold, and the budget is exhausted.</exception>
+    public CollectionItem Load(ReadOnlySpan<byte> key, WorkBudget? budget = null)
     {
         // The writer keeps a document, or releases the version, before it replaces the document, so the table must be read first.
-        var current = Table.Find(key, Table.Hash(key), ItemAccess.Copy);
+        var current = Table.FindStored(key, Table.Hash(key), ItemAccess.Copy);
+        if (current is ColdItem cold)
+        {
+            if (_entered is not null && budget?.HoldInTurn(ValueLoad.BytesOf(cold)) == false) throw new InsufficientMemoryException();
+            current = Table.Load(cold, ItemAccess.Copy);
+        }
+
         Volatile.ReadBarrier();
         if (_entered is null || Parts.Superseded is not { IsEmpty: false } superseded) return (CollectionItem)current!;
         return superseded.TryGetValue(key.ToArray(), out var old) ? old.Document : (CollectionItem)current!;

@@ -134,6 +134,8 @@ internal abstract class Operation : CommandSpec
     /// <summary>Returns true if a valid request reads no value of its keys, so that cold ones need not be loaded (rule R38).</summary>
     internal virtual bool IgnoresValues(RequestArguments arguments) => false;
 
+    internal virtual ValueUse ValueUse => ValueUse.All;
+
     /// <summary>Returns the feature level that a valid request needs.</summary>
     internal virtual int LevelOf(RequestArguments arguments) => Level;
 
@@ -211,7 +213,7 @@ internal abstract class Operation : CommandSpec
         var x = new Execution(new ReadContext(inputs, readSet) { CountsAsAccess = CountsAsAccessIn(inputs) }, arguments, reply);
         try
         {
-            Run(ref x);
+            readSet.Run(this, ref x);
         }
         catch (InsufficientMemoryException) when (readSet.View?.IsAbandoned == true)
         {

@@ -63,6 +63,8 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
         return context.Reservation.ReserveUnlessSmall(InputBytes);
     }
 
+    public void ForgetValues() => _valueBytes = 0;
+
     /// <summary>An allowance counts twice, because it limits the reply and the temporary memory separately.</summary>
     public ReserveOutcome ReserveForThreadPool()
     {

@@ -87,6 +87,10 @@ internal sealed class ReadExecutor(
 
     private Operation Operation => (Operation)requests.Command!;
 
+    /// <summary>True if a large read of this kind may wait for the disk, because it is pinned or goes through the log.</summary>
+    private bool CanLoadByItself =>
+        _kind == RouteKind.Exec || (_kind == RouteKind.StoreRead && (Operation is ScriptOperation || ReadSet.NamesItsKeys(Operation)));
+
     private ReadOnlySpan<byte> FirstKey => requests.Arguments[Operation.Keys.FirstIn(requests.Arguments)];
 
     private ReadEnvironment Environment => _kind == RouteKind.Exec || Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
@@ -226,7 +230,7 @@ internal sealed class ReadExecutor(
         IsLarge = false;
         queries.EndCommand();
         _memory.EndCommand();
-        Cold.Release();
+        Cold.EndCommand();
         Unpin();
         ReleasePermit();
     }
@@ -243,7 +247,7 @@ internal sealed class ReadExecutor(
         }
         catch (ColdValueException failure)
         {
-            // A query loads its documents by itself.
+            // The read has loaded a document or a deferred value by itself.
             context.Replies.LengthMax = long.MaxValue;
             context.AbandonReply();
             context.Replies.Error(failure.Error);
@@ -258,7 +262,16 @@ internal sealed class ReadExecutor(
             return false;
         context.DiscardReply();
         Unpin();
-        WaitFor(WaitReason.Values);
+        if (Cold.Bytes <= clientMemory.ReservableBytes / 2 || !CanLoadByItself)
+        {
+            WaitFor(WaitReason.Values);
+            return true;
+        }
+
+        Cold.Defer();
+        IsLarge = HasFailedAttempt = true;
+        _permit.Release();
+        Escalate(null);
         return true;
     }
 
@@ -378,7 +391,13 @@ internal sealed class ReadExecutor(
         }
 
         if (Cold.IsIncomplete)
+        {
+            if (!Cold.IsDeferred || !transaction.CanBePinned || _isInline)
+                return;
+            Cold.Release();
+            EscalateOrWait(transaction.Pin(state, environment.Now, values: null));
             return;
+        }
 
         // A transaction that exceeds its budget has no reply. Only a pinned one has the replies of its local commands.
         var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, context.ReplyBytes) : context.ReplyBytes > 0;
@@ -386,7 +405,7 @@ internal sealed class ReadExecutor(
             return;
         IsLarge |= !hasInlineBudget;
         if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
-            EscalateOrWait(transaction.Pin(state, environment.Now, environment.Values));
+            EscalateOrWait(transaction.Pin(state, environment.Now, Cold.ValuesToPin));
         else
             Escalate(null);
     }
@@ -445,7 +464,7 @@ internal sealed class ReadExecutor(
             return;
         var operation = Operation;
         var arguments = requests.Arguments;
-        var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database, Cold.Values);
+        var readSet = ReadSet.Of(operation, arguments, state, context.Client.Database, Cold.ValuesToPin);
         Keys = readSet.CountKeys();
         if (queries.FindWaitReason(operation, arguments, readSet, Caller) is { } reason)
             WaitFor(reason);

@@ -15,6 +15,9 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
 
     public TieringMode Mode { get; private set; } = TieringMode.Off;
 
+    /// <summary>Null unless a test adds one.</summary>
+    public DeferredReader? Reader { get; set; }
+
     /// <summary>The mode of the next runs; null to draw it.</summary>
     public TieringMode? FixedMode { get; set; }
 
@@ -44,6 +47,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     public Func<IDataFiles, ValueStore>? OnStarting()
     {
         if (!cluster.Plan.HasTiering) return null;
+        Reader?.OnStarting();
         var usual = (TieringMode)((server.Id.Ordinal + cluster.Plan.Steps) % 3);
         Mode = FixedMode ?? (IsVictim ? TieringMode.DropsAll : random.Chance(0.2) ? (TieringMode)random.Next(3) : usual);
         cluster.Trace.Log($"{server.Id} has the tiering mode {Mode}");
@@ -90,6 +94,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
         if (_damaged.Count == 0 && UnreadableStates + replica.DamagedValues > 0)
             throw new SafetyViolationException($"R38: {server.Id} has lost a value, although its disk is intact");
         if (replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false, Residency: { } residency } }) return;
+        if (Reader is { } reader) RunAsClient(() => reader.Step(replica.State, residency.Values));
         if (Mode == TieringMode.DropsSome && random.Chance(0.1)) residency.Step(bytesMax: 0);
         if (!IsVictim || cluster.IsHealed || !random.Chance(0.01)) return;
         if (StubsOf(replica.State) is not { Count: > 0 } stubs) return;

@@ -27,6 +27,7 @@ public sealed class TieringScheduleTests
         for (var seed = 1; seed <= LongRun.Count(4, 60); seed++)
         {
             var cluster = new SimulatedCluster((ulong)seed, change: plan => Workloads[workload](plan) with { HasTiering = true });
+            foreach (var server in cluster.Servers) server.Tiering.Reader = workload == "registers" ? new DeferredReader() : null;
             if (Schedules.Run(cluster) is { } failure) Assert.Fail($"seed {seed}: {failure}");
             loads += LoadsOf(cluster);
         }
@@ -53,6 +54,14 @@ public sealed class TieringScheduleTests
     {
         var cluster = Schedules.Create((ulong)seed, new() { DamagedValues = true });
         foreach (var server in cluster.Servers) server.Tiering.SkipsRetries = true;
+        return Schedules.Run(cluster) is ColdValueException { IsDamage: false };
+    });
+
+    [Fact]
+    public void Mutant_whose_reads_do_not_keep_their_files_is_caught() => Assert.Contains(Enumerable.Range(1, 4), static seed =>
+    {
+        var cluster = new SimulatedCluster((ulong)seed, change: static plan => Workloads["registers"](plan) with { HasTiering = true });
+        foreach (var server in cluster.Servers) server.Tiering.Reader = new DeferredReader { ReleasesFiles = true };
         return Schedules.Run(cluster) is ColdValueException { IsDamage: false };
     });
 

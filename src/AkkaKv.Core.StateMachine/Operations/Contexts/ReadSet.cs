@@ -28,7 +28,8 @@ internal sealed class ReadSet : IPinnedRead
     private readonly Item?[] _items = [];
     private readonly KeyValueState? _source;
     private readonly KeySpec _keys;
-    private int _next;
+    private readonly DeferredValues? _deferred;
+    private int _lastFound;
 
     /// <summary>Counts what the items keep alive; null if they are small. The reads of a transaction share it.</summary>
     private SlowRead? _slowRead;
@@ -68,12 +69,16 @@ internal sealed class ReadSet : IPinnedRead
         {
             _items[i] = state.Find(arguments[first + (i * _keys.Step)], database, ItemAccess.View);
             if (_items[i] is ColdItem cold && !operation.IgnoresValues(arguments))
-                _items[i] = values is null ? cold.Load() : values.Find(cold, ItemAccess.View);
+            {
+                if (values is null) (_deferred ??= new DeferredValues(operation.ValueUse)).Add(cold);
+                else _items[i] = values.Find(cold, ItemAccess.View);
+            }
+
             bytes += BytesOf(operation, _items[i]);
         }
 
-        IsSlow = bytes >= SlowBytesMin;
-        IsInline &= _items.Length <= InlineKeysMax && bytes <= InlineBytesMax;
+        IsSlow = bytes >= SlowBytesMin || _deferred is not null;
+        IsInline &= !IsSlow && _items.Length <= InlineKeysMax && bytes <= InlineBytesMax;
     }
 
     /// <summary>True if the read must run immediately, because its items are not pinned and may change.</summary>
@@ -101,7 +106,7 @@ internal sealed class ReadSet : IPinnedRead
     internal KeyValueState? State { get; }
 
     /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
-    /// <param name="values">Collects the cold values; null to wait for each. The read must not run if any is missing.</param>
+    /// <param name="values">Collects the cold values; null to defer them. The read must not run if any is missing.</param>
     public static ReadSet Of(
         Operation operation, RequestArguments arguments, KeyValueState state, int database = 0, LoadedValues? values = null)
     {
@@ -117,10 +122,15 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Pins the items of several reads. Returns what counts them, which the caller disposes, or null.</summary>
     public static SlowRead? PinAll(ReadOnlySpan<ReadSet> readSets, KeyValueState? state)
     {
-        var (recordBytes, objectBytes) = (0L, 0L);
-        foreach (var readSet in readSets) readSet.CountBytes(ref recordBytes, ref objectBytes);
+        var (recordBytes, objectBytes, needsFiles) = (0L, 0L, false);
+        foreach (var readSet in readSets)
+        {
+            readSet.CountBytes(ref recordBytes, ref objectBytes);
+            needsFiles |= readSet._deferred is not null;
+        }
+
         var slowRead = recordBytes > CopiedBytesMax ? new SlowRead(state!, TablesOf(readSets.ToArray(), state!))
-            : objectBytes > CopiedBytesMax ? new SlowRead(state!, tables: [])
+            : objectBytes > CopiedBytesMax || needsFiles ? new SlowRead(state!, tables: [])
             : null;
         foreach (var readSet in readSets) readSet.PinItems(slowRead);
         return slowRead;
@@ -157,6 +167,13 @@ internal sealed class ReadSet : IPinnedRead
         if (_slowRead is null) PinAll([this], _source);
     }
 
+    /// <summary>Runs the command of a pinned read.</summary>
+    public void Run(Operation operation, ref Execution x)
+    {
+        if (_deferred is null) operation.Run(ref x);
+        else _deferred.Run(operation, ref x);
+    }
+
     private static KeyTable[] TablesOf(ReadSet[] readSets, KeyValueState state) =>
         [.. readSets.Select(readSet => state.TableOf(readSet.Database)).OfType<KeyTable>().Distinct()];
 
@@ -174,7 +191,12 @@ internal sealed class ReadSet : IPinnedRead
         (IsInline, _slowRead) = (false, slowRead);
         for (var i = 0; i < _items.Length; i++)
         {
-            if (_items[i] is ColdItem) continue; // The command ignores its value.
+            if (_items[i] is ColdItem cold)
+            {
+                if (_deferred is not null) slowRead!.HoldFileOf(cold);
+                continue;
+            }
+
             if (slowRead is { HoldsRecords: true } && _items[i] is RecordItem record) record.Stamp = default;
             else _items[i] = _items[i]?.Pin();
             if (slowRead is not null && _items[i] is { } item && HeldItems.IsShared(item)) slowRead.Items.Add(Database, item);
@@ -184,7 +206,7 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Estimates the cost of reading an item in bytes of a string. Collections cost about eight times as much per byte.</summary>
     private static long BytesOf(Operation operation, Item? item)
     {
-        if (item is null || operation.Is(CommandFlags.ConstantCost)) return 0;
+        if (item is null or ColdItem || operation.Is(CommandFlags.ConstantCost)) return 0;
         if (item.Type != ItemType.String) return operation.Is(CommandFlags.ReturnsStrings) ? 0 : 8 * item.MemoryBytes;
         return item.IsLong && operation.Is(CommandFlags.ReturnsStrings) ? 0 : item.Value.Length;
     }
@@ -219,12 +241,14 @@ internal sealed class ReadSet : IPinnedRead
     {
         var first = _keys.FirstIn(arguments);
 
-        // Most commands read their keys in order, so the first comparison matches.
+        // Most commands read their keys in order, some of them twice, so the first or second comparison matches.
         for (var tries = 0; tries < _items.Length; tries++)
         {
-            var i = _next;
-            _next = i + 1 == _items.Length ? 0 : i + 1;
-            if (arguments[first + (i * _keys.Step)].SequenceEqual(key)) return needsElements ? Open(_items[i]) : _items[i];
+            var i = (_lastFound + tries) % _items.Length;
+            if (!arguments[first + (i * _keys.Step)].SequenceEqual(key)) continue;
+            _lastFound = i;
+            var item = _deferred is not null && _items[i] is ColdItem cold ? _deferred.Load(cold) : _items[i];
+            return needsElements ? Open(item) : item;
         }
 
         throw new InvariantException("A command read a key that it does not declare.");

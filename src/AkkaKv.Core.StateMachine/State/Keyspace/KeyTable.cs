@@ -264,7 +264,7 @@ internal sealed class KeyTable
     public static int NumberOf(ulong hash) => (int)(hash >> PartitionShift);
 
     /// <summary>A file is deleted only after its stubs have left the table, so a reader that misses it looks the key up again.</summary>
-    private Item? Load(ColdItem item, ItemAccess access)
+    public Item? Load(ColdItem item, ItemAccess access)
     {
         try
         {

@@ -4,6 +4,8 @@ namespace AkkaKv.Core.State;
 internal sealed class SlowRead : OldVersionReader
 {
     private readonly BlockHold? _hold;
+    private readonly Lock _filesGate = new();
+    private DataFileHold? _files;
 
     /// <summary>The tables whose records are held. After a flush, the read keeps all of such a table alive.</summary>
     private volatile KeyTable[] _tables;
@@ -23,6 +25,13 @@ internal sealed class SlowRead : OldVersionReader
 
     public override long RetainedBytes => Items.Bytes + (_hold?.RetainedBytes ?? 0) + Volatile.Read(ref _flushedBytes);
 
+    /// <summary>Keeps a cold value readable. If its file is gone already, the state has changed, and the lookup is repeated.</summary>
+    public void HoldFileOf(ColdItem item)
+    {
+        var file = item.Address.File;
+        lock (_filesGate) (_files ??= new DataFileHold(file.Store.Files)).TryAdd(file.Id);
+    }
+
     public override void Measure(KeyValueState state)
     {
         Items.Measure(state);
@@ -36,5 +45,6 @@ internal sealed class SlowRead : OldVersionReader
         _hold?.Dispose();
         _tables = [];
         Items.Clear();
+        lock (_filesGate) _files?.Dispose();
     }
 }

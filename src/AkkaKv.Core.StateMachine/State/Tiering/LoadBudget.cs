@@ -12,16 +12,11 @@ internal sealed class LoadBudget
     /// <summary>The size of the <see cref="RecentValues"/> while the data fits into memory, and nothing is charged.</summary>
     private const long RecentBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>Building a tree takes about this many times as long as reading its bytes.</summary>
-    private const int TreeFactor = 4;
-
     private readonly RecentValues _recent = new();
 
     /// <summary>The values that the running command reads. They are counted if it writes.</summary>
     private readonly List<(ValueIdentity Value, long Bytes, bool IsObject)> _uncounted = [];
 
-    /// <summary>The values that <see cref="_changedBytes"/> includes already.</summary>
-    private readonly Dictionary<ValueIdentity, bool> _isCounted = [];
     private long _bytesMax = long.MaxValue;
 
     /// <summary>The memory of the values that the entry's commands have named and may have changed.</summary>
@@ -43,11 +38,7 @@ internal sealed class LoadBudget
             (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
     }
 
-    public void EndEntry()
-    {
-        _recent.Clear();
-        _isCounted.Clear();
-    }
+    public void EndEntry() => _recent.Clear();
 
     /// <summary>Returns the memory that the keys may have on the smallest server. No value can be dropped during an entry.</summary>
     public long ResidentBytesOf(Databases databases, Features features)
@@ -61,48 +52,60 @@ internal sealed class LoadBudget
 
     /// <summary>Called before a command reads a key that is no argument. Returns the work, which has been charged.</summary>
     public long UseUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key) =>
-        AppliesTo(x.Keyspace.Table) && FindSeparate(ref x, key) is { } item ? Use(ref x, item) : 0;
+        AppliesTo(x.Keyspace.Table) && Find(x, key) is { } item && MayBeCold(x, item) ? Use(ref x, item) : 0;
 
     /// <summary>Runs a command if its values fit. Any single value does.</summary>
     public void Run(Operation operation, ref Execution x)
     {
         var (databases, writes) = (x.Log.Databases, x.Log.Databases.Observers.Writes);
-        var (bytes, observedBytes) = operation.Is(CommandFlags.Script | CommandFlags.Composed) ? default : UseNamed(operation, ref x);
-        var excess = IsLimited ? bytes - DataFileFormat.SeparateBytesMax : 0;
-        if (excess <= 0 || x.Budget.TryHold(excess)) operation.Run(ref x);
-        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases, observedBytes);
+        var named = operation.Is(CommandFlags.Script | CommandFlags.Composed) ? default : UseNamed(operation, ref x);
+        if (!IsLimited || TryAdmit(operation.ValueUse, named, ref x.Budget)) operation.Run(ref x);
+        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases, named.ObservedBytes);
         _uncounted.Clear();
     }
 
-    /// <summary>What this entry has written is resident.</summary>
-    private static Item? FindSeparate(ref Execution x, scoped ReadOnlySpan<byte> key) =>
-        x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key)) is { } item && item.Version != x.Index
-        && DataFileFormat.IsSeparate(item) ? item : null;
+    private static Item? Find(scoped in Execution x, scoped ReadOnlySpan<byte> key) =>
+        x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key));
 
-    /// <summary>Returns the memory of the values that a command reads, and of those that an index would keep.</summary>
-    private (long Bytes, long ObservedBytes) UseNamed(Operation operation, ref Execution x)
+    /// <summary>What this entry has written is resident.</summary>
+    private static bool MayBeCold(scoped in Execution x, Item item) => item.Version != x.Index && DataFileFormat.IsSeparate(item);
+
+    /// <summary>Values that are used in turn and do not stay loaded cost work instead of memory.</summary>
+    private bool TryAdmit(ValueUse use, Totals named, ref CommandBudget budget)
     {
-        var (table, readsValues, bytes, observedBytes) = (x.Keyspace.Table, !operation.IgnoresValues(x.Arguments), 0L, 0L);
+        if (named.Bytes <= DataFileFormat.SeparateBytesMax) return true;
+        return use == ValueUse.InTurn && named.Bytes > _bytesMax
+            ? budget.TryChargeElements(named.Work / Limits.ElementWorkBytes)
+            : budget.TryHold(named.Bytes - DataFileFormat.SeparateBytesMax);
+    }
+
+    private Totals UseNamed(Operation operation, ref Execution x)
+    {
+        var (table, readsValues, totals) = (x.Keyspace.Table, !operation.IgnoresValues(x.Arguments), default(Totals));
         if (!readsValues && table.Observer is null) return default;
         foreach (var key in operation.Keys.In(x.Arguments))
         {
-            if (FindSeparate(ref x, key) is not { } item) continue;
-            if (table.Observer?.KeepsValueOf(item) == true) observedBytes += item.MemoryBytes;
-            if (!readsValues) continue;
-            Use(ref x, item);
-            bytes += item.MemoryBytes;
-            _uncounted.Add((ValueIdentity.Of(table, item), item.MemoryBytes, item.Location.Address.IsObject));
+            if (Find(x, key) is not { } item) continue;
+            var mayBeCold = MayBeCold(x, item);
+            if (mayBeCold && table.Observer?.KeepsValueOf(item) == true) totals.ObservedBytes += item.MemoryBytes;
+            if (mayBeCold && readsValues)
+            {
+                totals.Work += ValueLoad.WorkOf(item) - Use(ref x, item);
+                totals.Bytes += item.MemoryBytes;
+                _uncounted.Add((ValueIdentity.Of(table, item), item.MemoryBytes, item.Location.Address.IsObject));
+            }
+
+            if (operation.ValueUse == ValueUse.First && !item.IsExpired(x.ExpiryTime)) break;
         }
 
-        return (bytes, observedBytes);
+        return totals;
     }
 
     /// <summary>The first values of an entry are free, because busy collections would otherwise pay in every entry.</summary>
     private long Use(ref Execution x, Item item)
     {
         var isNew = _recent.TryAdd(x.Keyspace.Table, item, IsLimited ? _bytesMax : RecentBytesMax);
-        if (!isNew || !IsLimited || !_recent.HasOverflowed) return 0;
-        var work = item.MemoryBytes * (item.Type == ItemType.String ? 1 : TreeFactor);
+        var work = isNew && IsLimited && _recent.HasOverflowed ? ValueLoad.WorkOf(item) : 0;
         x.Budget.ChargeBytes(work);
         return work;
     }
@@ -112,9 +115,15 @@ internal sealed class LoadBudget
         _changedBytes += observedBytes;
         foreach (var (value, bytes, isObject) in _uncounted)
         {
-            if (!_isCounted.TryAdd(value, true)) continue;
+            if (!_recent.TryCount(value)) continue;
             _changedBytes += bytes;
             if (isObject) databases.UndoLog.Reserve(bytes); // It counts the changed records by itself.
         }
     }
+
+    /// <summary>The values that one command names.</summary>
+    /// <param name="Bytes">The memory of those that it reads.</param>
+    /// <param name="Work">The work of loading them, without what has been charged.</param>
+    /// <param name="ObservedBytes">The memory of those that an index would keep.</param>
+    private record struct Totals(long Bytes, long Work, long ObservedBytes);
 }

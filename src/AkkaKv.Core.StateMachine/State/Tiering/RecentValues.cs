@@ -6,7 +6,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class RecentValues
 {
-    private readonly Dictionary<ValueIdentity, bool> _isListed = [];
+    private readonly Dictionary<ValueIdentity, bool> _isCounted = [];
     private ValueStore? _store;
     private long _bytes;
 
@@ -17,22 +17,29 @@ internal sealed class RecentValues
     /// <param name="bytesMax">If the other values have this size, they are let go.</param>
     public bool TryAdd(KeyTable table, Item item, long bytesMax)
     {
-        if (_isListed.ContainsKey(ValueIdentity.Of(table, item))) return false;
+        if (_isCounted.ContainsKey(ValueIdentity.Of(table, item))) return false;
         if (_bytes >= bytesMax)
         {
             Clear();
             HasOverflowed = true;
         }
 
-        _isListed[ValueIdentity.Of(table, item)] = true;
+        _isCounted[ValueIdentity.Of(table, item)] = false;
         _bytes += ValueLoad.BytesOf(item);
         if (item is ColdItem cold) (_store = cold.Address.File.Store).Keep(cold);
         return true;
     }
 
+    /// <summary>Returns true once for each copy of a value that may have been loaded.</summary>
+    public bool TryCount(ValueIdentity value)
+    {
+        if (_isCounted.TryGetValue(value, out var isCounted)) _isCounted[value] = true;
+        return !isCounted;
+    }
+
     public void Clear()
     {
-        _isListed.Clear();
+        _isCounted.Clear();
         _store?.ReleaseKept();
         (_store, _bytes, HasOverflowed) = (null, 0, false);
     }

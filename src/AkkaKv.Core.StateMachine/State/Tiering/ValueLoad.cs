@@ -6,6 +6,9 @@ internal sealed class ValueLoad(ColdItem item)
     /// <summary>The memory beyond the value's estimate: its items, and its places in collections.</summary>
     private const int OverheadBytes = 512;
 
+    /// <summary>Building a tree takes about this many times as long as reading its bytes.</summary>
+    private const int TreeFactor = 4;
+
     private readonly Lock _reading = new();
     private volatile Item? _value;
     private volatile ColdValueException? _failure;
@@ -17,7 +20,11 @@ internal sealed class ValueLoad(ColdItem item)
 
     public ColdValueException? Failure => _failure;
 
+    /// <summary>Returns the memory of a loaded value. <see cref="LoadBudget"/> makes this part of the replicated state machine.</summary>
     public static long BytesOf(Item item) => item.MemoryBytes + OverheadBytes;
+
+    /// <summary>Returns the work of loading a value, which is replicated too.</summary>
+    public static long WorkOf(Item item) => item.MemoryBytes * (item.Type == ItemType.String ? 1 : TreeFactor);
 
     /// <summary>Reads the value, or waits for the thread that does. It does not throw if the value is unreadable.</summary>
     public void Run() => Run(isMiss: false);

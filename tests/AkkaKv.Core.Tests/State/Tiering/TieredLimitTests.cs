@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State;
 
@@ -150,6 +151,59 @@ public sealed class TieredLimitTests
         _log.RunEvenIfLarge(static writer => writer.Transaction([], ForAllKeys("SORT key0: BY nosort LIMIT 0 1 STORE #first")));
 
         Assert.Equal(2 * Keys, _log.State.TableOf(0)!.Count);
+    }
+
+    [Fact]
+    public void A_value_counts_again_when_it_may_have_been_loaded_again()
+    {
+        Fill("RPUSH # a LONG");
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+        var round = Enumerable.Range(1, 6).Select(static key => $"LLEN key{key}:").Append("SORT key0: BY nosort LIMIT 0 1 STORE first");
+
+        var reply = _log.RunEvenIfLarge(writer => writer.Transaction([], [.. Enumerable.Repeat(round, 10).SelectMany(static all => all)]));
+
+        Assert.Matches("^-.*memory", reply);
+    }
+
+    [Theory]
+    [InlineData("RPUSH # a LONG", "BLPOP absent KEYS 0")]
+    [InlineData("RPUSH # a LONG", "LMPOP 200 KEYS LEFT")]
+    [InlineData("ZADD # 1 a 2 LONG", "BZPOPMIN KEYS 0")]
+    [InlineData("ZADD # 1 a 2 LONG", "ZMPOP 200 KEYS MIN")]
+    [InlineData("JSON.SET # $ [1,\"LONG\"]", "JSON.MGET KEYS $[0]")]
+    [InlineData("XADD # 1-1 f LONG", "XREAD STREAMS KEYS IDS")]
+    public void A_command_that_uses_one_value_at_a_time_may_name_more_than_its_memory_holds(string create, string command)
+    {
+        Fill(create);
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+        var line = command.Replace("KEYS", string.Join(' ', ForAllKeys("# #"))).Replace("IDS", string.Join(' ', ForAllKeys("1-1 1-1")));
+
+        Assert.DoesNotMatch("^-", _log.RunEvenIfLarge(writer => writer.Add(line.Split(' ')), workBytes: 1 << 28));
+    }
+
+    [Theory]
+    [InlineData("HSET # a LONG b x", "FT.SEARCH index * RETURN 1 b")]
+    [InlineData("HSET # a LONG b x", "FT.AGGREGATE index * LOAD 1 b")]
+    [InlineData("XADD # 1-1 f v|XADD # 2-1 f LONG", "XREAD COUNT 1 STREAMS key0: key1: key2: key3: 0 0 0 0")]
+    public void A_pinned_read_needs_memory_for_its_largest_cold_value(string create, string command)
+    {
+        _log.Do("FT.CREATE index SCHEMA b TAG".Split(' '));
+        Array.ForEach(create.Split('|'), Fill);
+        Limit(1L << 40, EvictionPolicy.NoEviction);
+        var reads = _disk.Values.Reads;
+
+        Assert.False(Fits(90_000));
+        Assert.Equal(reads, _disk.Values.Reads);
+        Assert.True(Fits(200_000));
+        Assert.InRange(_disk.Values.Reads - reads, 4, Keys);
+
+        bool Fits(long bytes)
+        {
+            var (operation, request) = (TestCommands.FindFor(command.Split(' ')), command.Split(' '));
+            using var reply = new ReplyWriter();
+            using var readSet = ReadSet.Of(operation, RandomCommands.ArgumentsOf(request), _log.State);
+            return operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, new(1 << 20) { MemoryBytesMax = bytes });
+        }
     }
 
     private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
