@@ -82,7 +82,8 @@ internal sealed class EntryLoader(ReplicationSettings settings, ProtocolRules ru
         if (_unreadable is not { } known || known.Hash != failure.Item.Hash || known.IsDamage != failure.IsDamage)
             _unreadable = (failure.Item.Hash, failure.IsDamage, now + (failure.IsDamage ? RepairPatience : ErrorPatience));
         if (!rules.WaitsForRepair || now >= _unreadable.Value.Until) return false;
-        (_values, WaitsUntil) = (null, now + RetryInterval);
+        _values!.ForgetFailures();
+        WaitsUntil = now + RetryInterval;
         return true;
     }
 }

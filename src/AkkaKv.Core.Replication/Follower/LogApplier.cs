@@ -12,9 +12,6 @@ internal sealed class LogApplier(
     private RunningWork? _running;
     private bool _hasDerived;
 
-    /// <summary>The damaged value at which a build of the derived state has failed. None begins until it is repaired or gone.</summary>
-    private ColdItem? _underivable;
-
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
     private bool _isResting;
 
@@ -101,9 +98,9 @@ internal sealed class LogApplier(
     {
         if (State.IsMetadataOnly) return false;
         if (Gate.Residency.MustWait(State)) return true;
-        if (_underivable is not null && State.Residency?.Find(_underivable) is not null) return false;
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
-        _underivable = null;
+        if (derived.DamagedValue is { } damaged && State.Residency?.Find(damaged) is not null) return false;
+        derived.DamagedValue = null;
         var mayWait = State.HasColdValues && derived.ReadsValues;
         var hasWorked = mayWait ? _hasDerived : derived.Step(mayBuild);
         if ((mayWait || derived.NeedsLongStep) && !_isResting)
@@ -163,11 +160,10 @@ internal sealed class LogApplier(
         return true;
     }
 
-    /// <summary>A step that has stopped halfway has changed no data, so only the derived state is given up.</summary>
     private void EndDerivation(LargeDerivationStep step, ColdValueException? failure)
     {
-        (_hasDerived, _underivable) = (step.HasWorked, failure is { IsDamage: true } ? failure.Item : null);
-        if (failure is not null) State.Derived.Reset();
+        _hasDerived = step.HasWorked;
+        if (failure is not null) State.Derived.OnUnreadable(failure);
     }
 
     private void EndEntry(ColdValueException? failure)

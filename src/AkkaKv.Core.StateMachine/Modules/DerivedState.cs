@@ -34,6 +34,16 @@ internal class DerivedState
     /// <summary>Set while a key is being expired or evicted. No client waits for that, so its processing may be postponed.</summary>
     public bool IsRemoving { get; set; }
 
+    /// <summary>The damaged value at which a build has failed. None begins until it is repaired or gone.</summary>
+    public ColdItem? DamagedValue { get; set; }
+
+    /// <summary>Follows a <see cref="Step"/> or <see cref="EndEntry"/> that has stopped halfway. Neither changes any data.</summary>
+    public void OnUnreadable(ColdValueException failure)
+    {
+        DamagedValue = failure.IsDamage ? failure.Item : null;
+        Reset();
+    }
+
     /// <summary>Estimates by how much removing a key of database 0 lowers <see cref="ExpectedBytes"/>.</summary>
     public virtual long BytesOf(Item item) => 0;
 
@@ -46,7 +56,7 @@ internal class DerivedState
     {
     }
 
-    /// <summary>Forgets what has been derived, because a key is unreadable. Called between entries.</summary>
+    /// <summary>Forgets what has been derived, because a key is unreadable. No command may be running.</summary>
     public virtual void Reset()
     {
     }

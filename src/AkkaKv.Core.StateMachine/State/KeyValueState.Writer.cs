@@ -218,7 +218,15 @@ public sealed partial class KeyValueState
         var commandBytes = MemoryLimits is { } limits ? new MemoryUse(this, limits).CommandBytes : long.MaxValue;
         _databases.TrimScripts(commandBytes);
         Staging.Area?.Databases.TrimScripts(commandBytes);
-        Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
+        try
+        {
+            Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo && Derived.DamagedValue is null);
+        }
+        catch (ColdValueException failure)
+        {
+            Derived.OnUnreadable(failure);
+        }
+
         CompactSlabs();
         if (Features.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }

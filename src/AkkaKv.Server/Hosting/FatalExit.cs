@@ -20,8 +20,9 @@ internal static unsafe class FatalExit
     private const string DiscardAdvice = "Start this server with --discard-damaged, which moves its files aside. It is refilled if all "
         + "other voters run and a majority has data; otherwise `akkakv status` says what to do.";
 
-    private const string SalvageAdvice = "This is the store's only server, so nothing would refill it after --discard-damaged. To keep "
-        + "what is intact, run `akkakv recover --salvage --data DIR --config FILE`, and start it again. If a backup is more recent, see "
+    private const string SalvageAdvice = "This is the store's only server, so nothing would refill it after --discard-damaged. If you "
+        + "can make the file readable, just start again. Otherwise, to keep what is intact, run "
+        + "`akkakv recover --salvage --data DIR --config FILE`, and start it again. If a backup is more recent, see "
         + "\"Damaged data\" in docs/troubleshoot.md.";
 
     /// <summary>How long the message may take. A write blocks for as long as nobody reads standard error.</summary>

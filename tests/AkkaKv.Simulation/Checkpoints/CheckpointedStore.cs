@@ -57,6 +57,8 @@ internal sealed class CheckpointedStore : IResultSink
     /// <summary>The state of a server that has applied the same entries, and has no disk.</summary>
     public KeyValueState Reference { get; } = new(Cluster);
 
+    public Entry LastEntry => _committed[^1];
+
     public List<string> DataFiles => [.. Disk.Names.Where(static name => name.StartsWith("data-", StringComparison.Ordinal))];
 
     public void Do(params string[] command) => Apply(writer => RandomCommands.Write(writer, command, database: 0));

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checkpoints;
+using AkkaKv.Simulation.World;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.FileSystem;
@@ -135,6 +136,44 @@ public sealed class UnreadableValueTests : IValueReaders
 
         Assert.InRange(_now.TotalSeconds, 300, 306);
         Assert.Equal(Value, Encoding.ASCII.GetString(Find("key").Value));
+    }
+
+    [Fact]
+    public void A_build_at_the_end_of_an_entry_gives_up_only_its_index_at_a_damaged_document()
+    {
+        var store = new CheckpointedStore(new SimulatedFileSystem(2));
+        store.Do("HSET", "doc", "text", Value);
+        store.Checkpoint();
+        store.Disk.FlipBit(store.DataFiles[0], 8 * 100);
+        store.Disk.Kill();
+        var options = CheckpointedStore.DefaultOptions with { CreateValueStore = files => new ValueStore(files, this, cacheBytesMax: 0) };
+        using var storage = ReplicaStorage.Open(store.Disk, options, static file => file.ReadState());
+        var state = storage.Load(static file => file!.ReadState()).State;
+        store.Do("FT.CREATE", "index", "SCHEMA", "text", "TEXT");
+
+        state.Apply(store.LastEntry, store);
+
+        Assert.Equal((store.Reference.Checksum, false), (state.Checksum, state.Derived.IsBuilt));
+        Assert.NotNull(state.Derived.DamagedValue);
+    }
+
+    [Fact]
+    public void An_entry_that_waits_for_one_value_reads_the_others_once()
+    {
+        var settings = new ReplicationSettings { Self = default, Roster = Roster.Configured(1), Configuration = 1 };
+        var (ready, reads) = (new Ready(), Values.Reads);
+        var loader = new EntryLoader(settings, ProtocolRules.Default, new SimulatedClock(new Timeline(), 0, 0), ready);
+        _store.Do("BITOP", "AND", "result", "large", "key");
+        FailFor(1);
+
+        while (loader.Prepare(_store.LastEntry, _state) == EntryValues.Loading)
+        {
+            foreach (var load in ready.Effects.OfType<Effect.LoadValues>()) load.Values.Load(isForLog: true, loader.OnLoaded);
+            ready.Effects.Clear();
+            for (; _background is [var work, ..]; _background.RemoveAt(0)) work();
+        }
+
+        Assert.Equal(3, Values.Reads - reads);
     }
 
     [Fact]

@@ -45,6 +45,14 @@ internal sealed class LoadedValues(ValueStore store, bool isScan = false)
     /// <summary>Returns a value that has been loaded, or null.</summary>
     public Item? ValueAt(ValueAddress address) => _loads.GetValueOrDefault(address)?.Value;
 
+    /// <summary>Lets the next attempt read the values again that have failed.</summary>
+    public void ForgetFailures()
+    {
+        Failure = null;
+        foreach (var (address, load) in _loads)
+            if (load?.Failure is not null && _loads.Remove(address)) Bytes -= ValueLoad.BytesOf(load.Item);
+    }
+
     /// <summary>Skips the reads that have not begun, because nobody waits for them.</summary>
     public void Cancel() => _isCancelled = true;
 
