@@ -28,6 +28,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     private readonly List<OldVersionReader> _readers = [];
 
     private readonly HeapClaim _claim = new(heap, HeapShare.OldVersions);
+    private readonly HeapClaim _loaded = new(heap, HeapShare.OldVersions);
     private Instant? _waitingSince;
 
     /// <summary>Doubles with each wait that does not suffice, so that a snapshot completes even if it takes long to write.</summary>
@@ -90,7 +91,12 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         return false;
     }
 
-    private void Count() => _claim.Bytes = _readers.Count == 0 ? 0 : _readers.Sum(static reader => reader.RetainedBytes);
+    private void Count()
+    {
+        var (retained, loaded) = (0L, 0L);
+        foreach (var reader in _readers) (retained, loaded) = (retained + reader.RetainedBytes, loaded + reader.LoadedBytes);
+        (_claim.Bytes, _loaded.Bytes) = (retained, loaded);
+    }
 
     /// <summary>Returns the reader that must advance or fail before the next entry; null if there is none.</summary>
     private OldVersionReader? FindBlockingReader() => IsExceeded

@@ -102,12 +102,18 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             if (copy.Unreadable is { } unreadable)
                 yield return FailInSlotOf(unreadable.Key, $"check the disk of the leader of shard {_source}, which cannot read");
             foreach (var wait in SendKeys(copy)) yield return wait;
-            if (copy.Values is not { IsIncomplete: true } values) continue;
-            var load = new ValueRead(values);
-            yield return new Suspension(Deadline, load);
-            if (!load.IsDone) yield return Fail("reading cold values from the disk takes too long");
+            foreach (var wait in LoadValues(copy)) yield return wait;
         }
         while (copy.HasUnreadKeys);
+    }
+
+    /// <summary>An iterator keeps its locals until it ends, so the values would outlive their batch in that of a round.</summary>
+    private IEnumerable<Suspension> LoadValues(SlotCopy copy)
+    {
+        if (copy.Values is not { IsIncomplete: true } values) yield break;
+        var load = new ValueRead(values);
+        yield return new Suspension(Deadline, load);
+        if (!load.IsDone) yield return Fail("reading cold values from the disk takes too long");
     }
 
     /// <summary>Sends the keys that have been read, at the planned rate unless clients are waiting for the slots.</summary>

@@ -17,7 +17,7 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>The number of keys that one read looks up on the replica's thread, which takes a few milliseconds.</summary>
     private const int LookupsMax = 4096;
 
-    /// <summary>The bytes of copies that may wait in the queue: records, which the replica's thread copies, and cold values.</summary>
+    /// <summary>The bytes of records and cold values that end a read, so the queue has at most one value that is larger.</summary>
     private const int CopiedBytesMax = 2 * 1024 * 1024;
 
     private static readonly Operation Delete = OperationTable.Named("del");
@@ -130,6 +130,8 @@ internal sealed class SlotCopy : IDisposable
             if (_names.MoveNext()) Enqueue(state, _names.Current, loaded: null);
             else _names = null;
         }
+
+        _read.LoadedBytes = _copiedBytes + (Values?.Bytes ?? 0);
     }
 
     /// <summary>Encodes keys until at least this many bytes are unsent, or none is left.</summary>

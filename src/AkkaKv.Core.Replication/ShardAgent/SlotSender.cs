@@ -34,6 +34,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits, HeapTa
             foreach (var wait in attempt?.Run() ?? [])
             {
                 if (!batch!.IsPlannedIn(context.Shard)) break;
+                heap.CollectGarbage(); // Sent values become garbage while the shard may apply no entry.
                 yield return wait;
             }
 

@@ -10,15 +10,21 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Staging;
 
 /// <summary>Encodes items and commands as the records that fill a staging area (<see cref="RecordFormat"/>).</summary>
-/// <param name="emit">Receives each record. The bytes are valid during the call.</param>
+/// <param name="emit">Receives each record, and one with a long value in pieces. The bytes are valid during the call.</param>
 /// <param name="fragmentElements">The number of elements at which a fragment is closed.</param>
 internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements = 1024)
 {
-    /// <summary>The size at which a fragment is closed.</summary>
+    /// <summary>The size at which a fragment is closed, and above which a value is emitted in pieces instead of being copied.</summary>
     private const int FragmentBytes = 64 * 1024;
 
     private readonly ArrayBufferWriter<byte> _record = new();
     private readonly OperationWriter _command = new();
+
+    /// <summary>The pieces of the current record that have not been emitted. They refer to the item.</summary>
+    private readonly Queue<ReadOnlyMemory<byte>> _pieces = new();
+
+    /// <summary>The work of the current record, which its last piece reports.</summary>
+    private long _work;
 
     /// <summary>The next element of the collection that is being written, and the auxiliary elements that follow its own.</summary>
     private (TreeCursor Next, Tree Auxiliary) _open;
@@ -32,8 +38,8 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <summary>The features of a level that the receiving store has reached.</summary>
     public Features Features { get; init; } = Features.Current;
 
-    /// <summary>True until <see cref="WriteFragment"/> has written all of the collection or patch that was begun last.</summary>
-    public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0 || _patch is not null;
+    /// <summary>True until <see cref="WriteFragment"/> has written all of the item or patch that was begun last.</summary>
+    public bool HasFragments => _pieces.Count > 0 || _open.Next.IsFound || _open.Auxiliary.Count > 0 || _patch is not null;
 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
@@ -43,7 +49,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         while (HasFragments) WriteFragment();
     }
 
-    /// <summary>Writes a string, or begins a collection, which must not change until its last fragment is written.</summary>
+    /// <summary>Writes a short string, or begins another item, which must not change until its last fragment is written.</summary>
     public void WriteHeader(int database, Item item)
     {
         var collection = item as CollectionItem;
@@ -58,7 +64,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
             return;
         }
 
-        _record.Write(item.Value);
+        Put(item.ValueMemory);
         End(elements: 0);
     }
 
@@ -72,6 +78,12 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
 
     public void WriteFragment()
     {
+        if (_pieces.TryDequeue(out var piece))
+        {
+            Emit(piece.Span);
+            return;
+        }
+
         if (_patch is var (header, edits))
         {
             WriteEdits(header, edits);
@@ -84,13 +96,12 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         var count = 0;
         do
         {
-            _record.WriteVarint(cursor.Key.Length);
-            _record.WriteVarint(cursor.Value.Length);
-            _record.Write(cursor.Key);
-            _record.Write(cursor.Value);
+            PutElement(cursor.KeyMemory, cursor.ValueMemory);
             cursor.MoveNext();
         }
-        while (++count < fragmentElements && cursor.IsFound && _record.WrittenCount < FragmentBytes);
+        while (++count < fragmentElements && cursor.IsFound && _record.WrittenCount < FragmentBytes && _pieces.Count == 0);
+
+        if (!cursor.IsFound) cursor = default; // It would keep the collection in memory.
 
         End(count);
     }
@@ -122,21 +133,47 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         var (count, end) = (0, _record.WrittenCount + FragmentBytes);
         do
         {
-            edits.Current.WriteTo(_record);
+            edits.Current.WriteHeadTo(_record);
+            PutElement(edits.Current.Key, edits.Current.Value);
             if (!edits.MoveNext()) _patch = null;
         }
-        while (++count < fragmentElements && _patch is not null && _record.WrittenCount < end);
+        while (++count < fragmentElements && _patch is not null && _record.WrittenCount < end && _pieces.Count == 0);
 
         End(count);
     }
 
     private void Begin(RecordKind kind) => _record.Write<byte>([0, 0, 0, 0, (byte)kind]);
 
+    private void PutElement(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    {
+        _record.WriteVarint(key.Length);
+        _record.WriteVarint(value.Length);
+        Put(key);
+        Put(value);
+    }
+
+    private void Put(ReadOnlyMemory<byte> bytes)
+    {
+        if (_pieces.Count == 0 && bytes.Length <= FragmentBytes)
+        {
+            _record.Write(bytes.Span);
+            return;
+        }
+
+        for (var at = 0; at < bytes.Length; at += FragmentBytes)
+            _pieces.Enqueue(bytes.Slice(at, Math.Min(FragmentBytes, bytes.Length - at)));
+    }
+
+    private void Emit(ReadOnlySpan<byte> bytes) => emit(bytes, _pieces.Count == 0 ? _work : 0);
+
     private void End(int elements)
     {
         var record = MemoryMarshal.AsMemory(_record.WrittenMemory).Span;
-        BinaryPrimitives.WriteUInt32LittleEndian(record, (uint)(record.Length - RecordFormat.LengthBytes));
-        emit(record, RecordFormat.RecordCost + record.Length + ((long)elements * Limits.ElementWriteBytes));
+        long length = record.Length;
+        foreach (var piece in _pieces) length += piece.Length;
+        BinaryPrimitives.WriteUInt32LittleEndian(record, (uint)(length - RecordFormat.LengthBytes));
+        _work = RecordFormat.RecordCost + length + ((long)elements * Limits.ElementWriteBytes);
+        Emit(record);
         _record.ResetWrittenCount();
     }
 }

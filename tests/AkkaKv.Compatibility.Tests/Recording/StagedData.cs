@@ -27,7 +27,7 @@ internal sealed class StagedData
         (_client, _id) = (client, $"{id}");
         var writer = new RecordWriter((record, _) =>
         {
-            if ((RecordKind)record[RecordFormat.LengthBytes] == RecordKind.Elements) _middle = _records.WrittenCount + (record.Length / 2);
+            if (record is [_, _, _, _, (byte)RecordKind.Elements, ..]) _middle = _records.WrittenCount + (record.Length / 2);
             _records.Write(record);
         })
         {

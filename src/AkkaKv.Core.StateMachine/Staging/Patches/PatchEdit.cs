@@ -46,11 +46,10 @@ internal readonly record struct PatchEdit(
     /// <summary>The length of the encoding.</summary>
     public long Bytes => 1L + Varint.LengthOf((ulong)Position) + Varint.LengthOf((ulong)Count) + Page.LengthOf(Key.Span, Value.Span);
 
-    public void WriteTo(IBufferWriter<byte> output)
+    /// <summary>Writes what precedes the key and the value.</summary>
+    public void WriteHeadTo(IBufferWriter<byte> output)
     {
-        foreach (var number in (ReadOnlySpan<long>)[(long)Kind, Position, Count, Key.Length, Value.Length]) output.WriteVarint(number);
-        output.Write(Key.Span);
-        output.Write(Value.Span);
+        foreach (var number in (ReadOnlySpan<long>)[(long)Kind, Position, Count]) output.WriteVarint(number);
     }
 }
 

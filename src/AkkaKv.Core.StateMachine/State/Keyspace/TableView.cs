@@ -46,6 +46,9 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         }
     }
 
+    /// <summary>The memory of the cold value that <see cref="TryNext"/> returned last, and of those that are loaded ahead.</summary>
+    public long LoadedBytes { get; private set; }
+
     /// <inheritdoc cref="OldVersionReader.Measure"/>
     public void Measure(KeyValueState state)
     {
@@ -55,6 +58,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
     public bool TryNext(List<Item> items)
     {
+        LoadedBytes = _cold.StartedBytes;
         while (items.Count == 0 && Volatile.Read(ref _table) is { } table)
         {
             if (_cold.IsFull || (!_cold.IsEmpty && _nextPartition == KeyTable.PartitionCount)) ReadValue(items);
@@ -141,6 +145,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         try
         {
             items.Add(_cold.Take(access));
+            LoadedBytes = _cold.StartedBytes + items[0].MemoryBytes;
         }
         catch (ColdValueException) when (IsClosed)
         {

@@ -27,6 +27,12 @@ internal abstract class OldVersionReader : IDisposable
     /// <summary>The memory that only this reader keeps alive, as far as it has been measured. For any thread.</summary>
     public abstract long RetainedBytes { get; }
 
+    /// <summary>
+    /// The values that the reader has loaded or copied for its current step. They count in the share too, but never make this reader fail
+    /// by themselves, because another attempt would need them again. For any thread.
+    /// </summary>
+    public long LoadedBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The <see cref="RetainedBytes"/> at which a view is abandoned before the current entry has ended.</summary>
     public long RetainedBytesMax { get; set; } = long.MaxValue;
 

@@ -81,17 +81,18 @@ internal sealed class PointInTimeView : OldVersionReader
     /// <exception cref="InsufficientMemoryException">The view has been abandoned.</exception>
     public bool TryNext(out ReadOnlyMemory<Item> items)
     {
+        items = default; // The caller's previous value must not stay in memory while the next is loaded.
         for (; _current < _tables.Count; _current++)
         {
             if (!_tables[_current].View.TryNext(_batch)) continue;
             (Database, items) = (_tables[_current].Database, _batch.ToArray());
+            LoadedBytes = _tables[_current].View.LoadedBytes;
             _batch.Clear();
             return true;
         }
 
         ThrowIfAbandoned();
         Dispose();
-        items = default;
         return false;
     }
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class ValueWindow
 {
-    /// <summary>The most values that are loaded ahead, and their memory, which nobody has reserved.</summary>
+    /// <summary>The most values that are loaded ahead, and their memory. A larger value is read only when it is taken.</summary>
     private const int CountMax = 64;
     private const int BytesMax = 1024 * 1024;
 
@@ -14,7 +14,9 @@ internal sealed class ValueWindow
 
     private readonly Queue<ColdItem> _waiting = new();
     private readonly Queue<ValueLoad> _started = new();
-    private long _startedBytes;
+
+    /// <summary>The memory of the values that are loaded ahead.</summary>
+    public long StartedBytes { get; private set; }
 
     public bool IsEmpty => _waiting.Count + _started.Count == 0;
 
@@ -29,14 +31,14 @@ internal sealed class ValueWindow
     {
         while (_waiting.Count >= CountPerReader && _started.Count + CountPerReader <= CountMax && NextFits) StartReader();
         if (!_started.TryDequeue(out var load)) return _waiting.Dequeue().Read(access);
-        _startedBytes -= load.Item.MemoryBytes;
+        StartedBytes -= load.Item.MemoryBytes;
         load.Run();
 
         // A load does not wait for an error to pass, but a pass over all keys cannot start over.
         return load.Value is { } value ? load.Item.With(value, access) : load.Item.Read(access);
     }
 
-    private bool NextFits => _waiting.TryPeek(out var next) && _startedBytes + next.MemoryBytes <= BytesMax;
+    private bool NextFits => _waiting.TryPeek(out var next) && StartedBytes + next.MemoryBytes <= BytesMax;
 
     private void StartReader()
     {
@@ -45,7 +47,7 @@ internal sealed class ValueWindow
         {
             loads.Add(new ValueLoad(_waiting.Dequeue()));
             _started.Enqueue(loads[^1]);
-            _startedBytes += loads[^1].Item.MemoryBytes;
+            StartedBytes += loads[^1].Item.MemoryBytes;
         }
 
         readers.Start(() => loads.ForEach(static load => load.Run()), isForLog: false);

@@ -24,6 +24,8 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
     /// <summary>True while every read returns wrong bytes.</summary>
     public bool IsBroken { get; set; }
 
+    public Action? OnRead { get; set; }
+
     /// <summary>Applies an entry as a replica does, after it has loaded the named values.</summary>
     public void Apply(KeyValueState state, Entry entry, IResultSink sink)
     {
@@ -52,6 +54,7 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
     public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
     {
         Assert.False(_isOnReplicaThread, "An entry reads a value that it has not named");
+        OnRead?.Invoke();
         if (!_isLoading) BlockingReads++;
         _files[id].AsSpan((int)offset, destination.Length).CopyTo(destination);
         if (IsBroken) destination[0] ^= 1;
