@@ -22,6 +22,7 @@ internal static class UntieredStart
         (snapshot.Values, snapshot.Preload) = usual;
 
         var logged = state.MemoryLimits!.Value;
+        var bytes = new MemoryUse(state, logged).Bytes;
         Require(own, "this server");
 
         // One server without tiering makes the smallest max-memory of all servers the limit of the data.
@@ -30,11 +31,9 @@ internal static class UntieredStart
 
         void Require(ServerLimits limits, string owner)
         {
-            var use = new MemoryUse(state, logged with { Servers = limits });
-            var max = MemoryFigures.SmallerMax(use.Max, limits.Heap.DataBytes);
-            if (use.Bytes <= max) return;
+            if (TieringSwitch.Fits(bytes, state, limits, out var max)) return;
             throw new StorageRefusedException(
-                $"Without tiering, the data in {files.Root} needs {(use.Bytes >> 20) + 1} MiB of memory, but max-memory and the heap of "
+                $"Without tiering, the data in {files.Root} needs {(bytes >> 20) + 1} MiB of memory, but max-memory and the heap of "
                 + $"{owner} allow {max >> 20} MiB. Start it with tiering = on. To switch tiering off, first delete data or give all "
                 + "servers that much max-memory, and then send this server BGREWRITEAOF");
         }

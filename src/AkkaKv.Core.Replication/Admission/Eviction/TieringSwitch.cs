@@ -17,7 +17,7 @@ internal static class TieringSwitch
     public static ServerLimits Choose(KeyValueState state, ServerLimits servers, bool coversAll)
     {
         if (servers.IsTiered) return coversAll || state.IsTiered ? servers : servers with { DataMax = 0 };
-        return state.MemoryLimits is { Servers.IsTiered: true } logged && !Fits(state.MemoryBytes, MaxOf(state, logged, servers))
+        return state.MemoryLimits is { Servers.IsTiered: true } logged && !Fits(state.MemoryBytes, state, servers, out _)
             ? logged.Servers
             : servers;
     }
@@ -28,15 +28,17 @@ internal static class TieringSwitch
     /// <exception cref="TieringRequiredException">The data does not fit.</exception>
     public static void RequireFit(KeyValueState state, ServerLimits servers, long leadersBytes)
     {
-        if (state.MemoryLimits is not { Servers.IsTiered: true } logged) return;
-        var max = MaxOf(state, logged, servers);
-        if (!Fits(leadersBytes, max)) throw new TieringRequiredException(leadersBytes, max);
+        if (state.IsTiered && !Fits(leadersBytes, state, servers, out var max)) throw new TieringRequiredException(leadersBytes, max);
     }
 
-    private static bool Fits(long bytes, long max) => bytes <= max + (max / ToleranceDivisor);
-
-    private static long MaxOf(KeyValueState state, MemoryLimits logged, ServerLimits servers) =>
-        MemoryFigures.SmallerMax(new MemoryUse(state, logged with { Servers = servers }).Max, servers.Heap.DataBytes);
+    /// <summary>Returns true if servers without tiering can take over this much data of a state that has it.</summary>
+    /// <param name="max">The limit that the data would have.</param>
+    public static bool Fits(long bytes, KeyValueState state, ServerLimits servers, out long max)
+    {
+        var use = new MemoryUse(state, state.MemoryLimits!.Value with { Servers = servers });
+        max = MemoryFigures.SmallerMax(use.Max, servers.Heap.DataBytes);
+        return bytes <= max + (max / ToleranceDivisor);
+    }
 }
 
 /// <summary>A server without tiering belongs to a store whose data fits only with it. The host ends the process.</summary>
