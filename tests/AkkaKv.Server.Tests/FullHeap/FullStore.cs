@@ -18,7 +18,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
     /// <summary>A regular expression that selects steps by their names.</summary>
     private const string StepsVariable = "AKKAKV_TEST_STEPS";
 
-    private const int FaultsMax = 8;
+    private const int FaultsMax = 8, RefusalsMax = 100;
     private const string PaddingDatabase = "8";
     private const int PaddingBytes = 64 * 1024;
 
@@ -68,10 +68,14 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
         _ballast = ballast;
         using var client = Connect(ballast.Database);
         client.Ask(ballast.Setup);
+        var refusals = 0;
         while (UsedOf(client) < LimitOf(client) * 3 / 4)
         {
             var calls = Enumerable.Range(0, 10).Select(call => ballast.Call(ballast.Item, Items + (call * ballast.ItemsPerCall))).ToList();
-            if (Array.Exists(client.Pipeline(calls), static reply => reply.IsError)) await SurviveAsync();
+            var errors = Array.FindAll(client.Pipeline(calls), static reply => reply.IsError);
+            refusals = errors.Length > 0 ? refusals + 1 : 0;
+            if (refusals == RefusalsMax) Assert.Fail($"The store refuses the ballast after {Items} items: {errors[0].Text}");
+            if (refusals > 0) await SurviveAsync();
             else Items += calls.Count * ballast.ItemsPerCall;
         }
 

@@ -69,6 +69,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         var ballast = Array.Find(Ballast.All, one => one.Name == data)!;
         var turn = Array.IndexOf(Ballast.All, ballast) + (heap == SmallHeap ? 0 : 1);
         var hasFewKeys = ballast == Ballast.Collections; // A cache would evict them all at once.
+        if (hasFewKeys && isTiered) ballast = Ballast.TieredCollections;
         var store = await StartAsync(heap, isCache: turn % 2 == 0 && !hasFewKeys, isWeighted: hasFewKeys, isTiered);
         var run = new CommandRun(store, scale: heap == SmallHeap ? 2.5 : 7.5);
         await store.FillAsync(ballast);
