@@ -64,6 +64,7 @@ public sealed class ScenarioTests
         ["servers do not take turns at eviction's room"] =
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
         ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
+        ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheFloor, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
         ["an entry does not wait for a repair"] =
             (TieringScenarios.EachServerHasAnotherDamagedValue, TieringScenarios.Plan, "R38: intact copies exist"),
@@ -218,6 +219,7 @@ public sealed class ScenarioTests
     [InlineData("servers do not take turns at eviction's room")]
     [InlineData("servers do not share their reads")]
     [InlineData("withdrawn requests keep waiting")]
+    [InlineData("resident values evict cold keys")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]

@@ -62,6 +62,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool SwitchesTieringAtOnce { get; init; }
 
+    public bool EvictsAnyKeyForFloor { get; init; }
+
     public bool AppliesDespiteDamage { get; init; }
 
     public bool IgnoresTurns { get; init; }
@@ -163,6 +165,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool LogsMemoryLimits => !OmitsMemoryLimits;
 
     public override bool GuardsTiering => !SwitchesTieringAtOnce;
+
+    public override bool DividesFloor => !EvictsAnyKeyForFloor;
 
     public override bool WaitsForRepair => !AppliesDespiteDamage;
 

@@ -20,6 +20,21 @@ internal static class TieringScenarios
         EvictionPolicy = EvictionPolicy.AllKeysLru,
     };
 
+    /// <summary>Hashes with expiring fields, which cannot be cold, are newer than all other keys and exceed the memory.</summary>
+    public static void ResidentValuesFillTheFloor(ScenarioDriver driver)
+    {
+        Fill(driver);
+        for (var key = 0; key < Keys / 4; key++)
+            driver.Execute(0, "HSETEX", $"hash{key}", "EX", "99999", "FIELDS", "1", "field", new string('v', ValueBytes));
+        driver.Run(2_000);
+
+        var state = driver.Servers[0].Replica!.State;
+        if (state.EvictedCount == 0) throw new ScenarioFailedException("nothing was evicted");
+        if (ServerTiering.StubsOf(state).Count(static stub => stub.Key.StartsWith("page"u8)) < Keys)
+            throw new SafetyViolationException("R38: cold keys were evicted for resident values");
+        driver.Finish();
+    }
+
     /// <summary>An operator forgets the setting on one server. Later they delete most keys, and switch tiering off on purpose.</summary>
     public static void MemberReturnsWithoutTiering(ScenarioDriver driver)
     {

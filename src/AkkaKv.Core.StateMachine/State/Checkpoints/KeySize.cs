@@ -13,9 +13,11 @@ internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes,
     public static KeySize Of(Item item)
     {
         var (bytes, isLarge) = (item.SnapshotBytes, IsLarge(item));
-        var separable = bytes > DataFileFormat.SeparateBytesMin && DataFileFormat.IsSeparate(item) ? StubTable.SavedBy(item) : 0;
-        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, separable);
+        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, SeparableBytesOf(item));
     }
+
+    /// <summary>Returns 0 for a key that always stays in memory with its value.</summary>
+    public static long SeparableBytesOf(Item item) => DataFileFormat.IsSeparate(item) ? StubTable.SavedBy(item) : 0;
 
     /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
     public static bool IsLarge(Item item) =>

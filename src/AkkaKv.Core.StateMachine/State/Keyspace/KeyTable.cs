@@ -56,7 +56,8 @@ internal sealed class KeyTable
     {
         _hash = hash;
         Expiries = new ExpiryIndex(Heap);
-        LargeKeys = new LargeKeys(this);
+        LargeKeys = new LargeKeys(this, includesSeparate: true);
+        LargeResidentKeys = new LargeKeys(this, includesSeparate: false);
     }
 
     public SlabHeap Heap { get; } = new();
@@ -64,6 +65,8 @@ internal sealed class KeyTable
     public ExpiryIndex Expiries { get; }
 
     public LargeKeys LargeKeys { get; }
+
+    public LargeKeys LargeResidentKeys { get; }
 
     public TableFiles Files { get; } = new();
 
@@ -247,8 +250,8 @@ internal sealed class KeyTable
         Heap.SetUsage(copy, Heap.UsageAt(original));
         if (hasExpiry) Heap.ExpiryPositionOf(copy) = Heap.ExpiryPositionOf(original);
         CountStubs(old, item);
-        if (original.IsObject) LargeKeys.OnChange(old, old.MemoryBytes, isLinked: false);
-        if (copy.IsObject) LargeKeys.OnChange(item, item.MemoryBytes, isLinked: true);
+        if (original.IsObject) OnObjectChanged(old, old.MemoryBytes, isLinked: false);
+        if (copy.IsObject) OnObjectChanged(item, item.MemoryBytes, isLinked: true);
         OnMoved(item.Hash, original, copy, hasExpiry);
     }
 
@@ -287,7 +290,13 @@ internal sealed class KeyTable
         var memory = sign * item.Memory;
         ItemMemory += memory;
         if (item.Location.Address.IsObject && item.Type != ItemType.String) LargeCollectionBytes += memory.Bytes;
-        if (item.Location.Address.IsObject) LargeKeys.OnChange(item, sign * memory.Bytes, isLinked: sign > 0);
+        if (item.Location.Address.IsObject) OnObjectChanged(item, sign * memory.Bytes, isLinked: sign > 0);
+    }
+
+    private void OnObjectChanged(Item item, long bytes, bool isLinked)
+    {
+        LargeKeys.OnChange(item, bytes, isLinked);
+        LargeResidentKeys.OnChange(item, bytes, isLinked);
     }
 
     private void Preserve(ulong hash, BlockAddress old, BlockAddress replacement)

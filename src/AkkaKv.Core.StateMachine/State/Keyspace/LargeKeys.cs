@@ -4,7 +4,8 @@ namespace AkkaKv.Core.State;
 /// Lists the keys of a table that exceed a size. It searches all objects only for the first question, and when the size has changed much.
 /// Used by the replica's thread only.
 /// </summary>
-internal sealed class LargeKeys(KeyTable table)
+/// <param name="includesSeparate">False to list only keys whose values can never be cold.</param>
+internal sealed class LargeKeys(KeyTable table, bool includesSeparate)
 {
     /// <summary>The linked objects of more than <see cref="_threshold"/> bytes, by the index of their address.</summary>
     private readonly SortedDictionary<int, Item> _objects = [];
@@ -14,7 +15,7 @@ internal sealed class LargeKeys(KeyTable table)
     public void OnChange(Item item, long bytes, bool isLinked)
     {
         if (bytes <= _threshold) return;
-        if (isLinked) _objects[item.Location.Address.Index] = item;
+        if (isLinked && (includesSeparate || !DataFileFormat.IsSeparate(item))) _objects[item.Location.Address.Index] = item;
         else _objects.Remove(item.Location.Address.Index);
     }
 

@@ -52,7 +52,8 @@ internal readonly struct MemoryUse
         // Resident values fill the data's share, so a command can borrow none of it.
         var (resident, separable) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), state.Tiers.SeparableBytes);
         _offloadedBytes = separable - (resident / ValueShareDivisor);
-        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, resident + _offloadedBytes));
+        FloorMax = resident - (resident / ValueShareDivisor);
+        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, FloorMax + separable));
         HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - _offloadedBytes);
     }
 
@@ -68,6 +69,12 @@ internal readonly struct MemoryUse
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
 
+    /// <summary>The limit of the floor, which is the data without what can be cold; 0 without tiering.</summary>
+    public long FloorMax { get; }
+
+    /// <summary>The bytes of the floor that eviction must free. Uploads and recorded results leave it by themselves.</summary>
+    public long FloorExcess => FloorMax == 0 ? 0 : Excess + Max - _state.SessionBytes - _state.Tiers.SeparableBytes - FloorMax;
+
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
     public long UncountedBytes => Math.Max(0, _offloadedBytes);
 
@@ -81,7 +88,7 @@ internal readonly struct MemoryUse
     public bool IsAtHardLimit => HeapBytes >= Heap.HardBytes;
 
     /// <summary>True if evicting keys can bring the data below its limit. An empty cache has no key to evict, but soon will.</summary>
-    public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < Max);
+    public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < MaxAfterEviction);
 
     /// <summary>The bytes that eviction must free. Nothing is evicted for what a restore has staged (rule R26).</summary>
     public long Excess => Bytes - _state.StagedBytes + MovedBytes - Max;
@@ -129,6 +136,19 @@ internal readonly struct MemoryUse
             }
 
             return bytes;
+        }
+    }
+
+    /// <summary>What <see cref="Max"/> is without the evictable keys. With tiering, it falls with each value that can be cold.</summary>
+    private long MaxAfterEviction
+    {
+        get
+        {
+            if (FloorMax == 0) return Max;
+            var max = FloorMax;
+            for (var database = 0; database < Limits.DatabasesMax && Policy.IsVolatile(); database++)
+                if (_state.TableOf(database) is { } table) max += table.Files.SeparableBytes - table.Expiries.SeparableBytes;
+            return Math.Min(Max, max);
         }
     }
 
