@@ -67,7 +67,7 @@ public sealed class ScenarioTests
         ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheFloor, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
         ["an entry does not wait for a repair"] =
-            (TieringScenarios.EachServerHasAnotherDamagedValue, TieringScenarios.Plan, "R38: intact copies exist"),
+            (TieringScenarios.EachServerHasAnotherDamagedValue, TieringScenarios.Plan, "I11: r0 has a correct state"),
         ["withdrawn requests keep waiting"] =
             (CacheScenarios.WaitingClientsDisconnect, CacheScenarios.Plan with { IsCurrentLevel = true }, "R27: a withdrawn"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
@@ -204,6 +204,7 @@ public sealed class ScenarioTests
     [InlineData("an empty server bootstraps despite a claim")]
     [InlineData("matching ordinals hide a claim")]
     [InlineData("bootstrap = off is ignored")]
+    [InlineData("a server bootstraps after discarding its data")]
     [InlineData("the permission of init lingers")]
     [InlineData("a second store never yields")]
     [InlineData("a confirmed store yields")]
@@ -219,8 +220,13 @@ public sealed class ScenarioTests
     [InlineData("servers do not take turns at eviction's room")]
     [InlineData("servers do not share their reads")]
     [InlineData("withdrawn requests keep waiting")]
-    [InlineData("resident values evict cold keys")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Theory]
+    [InlineData("resident values evict cold keys")]
+    [InlineData("any server switches tiering")]
+    [InlineData("an entry does not wait for a repair")]
+    public void Broken_tiering_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
     public void Old_versions_beyond_their_share_are_caught() => AssertCaught("applying does not wait for memory");

@@ -16,7 +16,7 @@ internal static class TieringScenarios
         IsCurrentLevel = true,
         HasTiering = true,
         SegmentBytes = 1024 * 1024,
-        MemoryBytesMax = Keys * ValueBytes / 4,
+        MemoryBytesMax = Keys * ValueBytes / 2, // An empty table takes half of this.
         EvictionPolicy = EvictionPolicy.AllKeysLru,
     };
 
