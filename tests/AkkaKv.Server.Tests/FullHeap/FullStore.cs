@@ -68,8 +68,10 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
         _ballast = ballast;
         using var client = Connect(ballast.Database);
         client.Ask(ballast.Setup);
-        var refusals = 0;
-        while (UsedOf(client) < LimitOf(client) * 3 / 4)
+        var (refusals, evicted) = (0, client.Info("stats", "evicted_keys"));
+
+        // With tiering, a cache evicts short values just below that size.
+        while (UsedOf(client) < LimitOf(client) * 3 / 4 && client.Info("stats", "evicted_keys") == evicted)
         {
             var calls = Enumerable.Range(0, 10).Select(call => ballast.Call(ballast.Item, Items + (call * ballast.ItemsPerCall))).ToList();
             var errors = Array.FindAll(client.Pipeline(calls), static reply => reply.IsError);
