@@ -22,8 +22,6 @@ internal sealed class StoreTiering(Random random, CheckpointMutant mutant) : IVa
         _loads.Clear();
         if (previous == TieringMode.Off != (_mode == TieringMode.Off)) Events.Add(_mode == TieringMode.Off ? "off" : "on");
 
-        // A checkpoint would copy the short cold values of an earlier run into blocks, from which nothing is preloaded.
-        isShortSeparate |= _mode == TieringMode.Off;
         return files => new(new SimulatedDataFiles(files, disk), this, random.Pick([0, 50_000])) { SeparatesShortValues = isShortSeparate };
     }
 

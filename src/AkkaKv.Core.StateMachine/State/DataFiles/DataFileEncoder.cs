@@ -37,10 +37,10 @@ internal sealed class DataFileEncoder
 
     public void Add(Item item)
     {
+        var isSeparate = item is ColdItem || (_separatesValues && DataFileFormat.IsSeparate(item, _store?.SeparatesShortValues == true));
         if (item is ColdItem cold) item = ReadUnlessDamaged(cold);
         var hash = item is ColdItem ? StateDigest.HashOf(item.Type, item.Key, item.Version, item.ExpireAt) : StateDigest.HashOf(item);
         Digest = StateDigest.Append(Digest, hash);
-        var isSeparate = item is ColdItem || (_separatesValues && DataFileFormat.IsSeparate(item, _store?.SeparatesShortValues == true));
         if (isSeparate) AddSeparately(item);
         else AddToBlocks(item);
     }
