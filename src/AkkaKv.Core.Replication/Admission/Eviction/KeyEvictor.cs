@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
@@ -10,16 +9,7 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class KeyEvictor(long seed)
 {
-    /// <summary>The average number of keys sampled for each key to evict.</summary>
-    private const int SamplesPerKey = 8;
-
-    /// <summary>At most one of this many sampled keys is evicted, plus one, however small the keys are.</summary>
-    private const int SamplesPerKeyMin = 4;
-
     private const int SampleMin = 32;
-
-    /// <summary>The largest sample, which takes a few milliseconds.</summary>
-    private const int SampleMax = 16 * 1024;
 
     /// <summary>A sample for the floor also estimates the sizes of its two parts, which takes more keys.</summary>
     private const int FloorSampleMin = 512;
@@ -30,11 +20,7 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>The limit divided by this number is evicted beyond the need, so that not every entry has to remove something.</summary>
     private const int MarginDivisor = 1024;
 
-    private readonly List<Candidate> _sample = [];
-    private readonly List<ulong> _scores = [];
-    private readonly List<BlockAddress> _found = [];
-    private readonly RecordItem _view = new();
-    private DeterministicRandom _random = new(seed);
+    private readonly EvictionSample _sample = new(seed);
 
     /// <inheritdoc cref="ProtocolRules.DividesFloor"/>
     public bool DividesFloor { get; init; } = true;
@@ -58,8 +44,8 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
     public void Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<(Item Item, int Database)> into)
     {
-        Sample(state, policy, bytes, state.MemoryBytes, SampleMin);
-        Take(state, bytes, BytesOf, into);
+        _sample.Draw(state, policy, bytes, state.MemoryBytes, SampleMin);
+        _sample.Take(state, bytes, BytesOf, into);
     }
 
     /// <summary>
@@ -74,32 +60,17 @@ internal sealed class KeyEvictor(long seed)
             foreach (var item in state.TableOf(database)?.LargeKeys.Above(limit.Max) ?? [])
             {
                 any = true;
-                if (IsCandidate(item, limit.Policy)) into.Add((item, database));
-                if (into.Count >= SampleMax / SamplesPerKeyMin) return true;
+                if (EvictionSample.IsCandidate(item, limit.Policy)) into.Add((item, database));
+                if (into.Count >= EvictionSample.TakenMax) return true;
             }
         }
 
         return any;
     }
 
-    /// <summary>Returns the number of keys that the policy may evict.</summary>
-    public static long CandidatesIn(KeyValueState state, EvictionPolicy policy)
-    {
-        var all = 0L;
-        for (var database = 0; database < Limits.DatabasesMax; database++) all += CandidatesIn(state, policy, database);
-        return all;
-    }
-
     /// <summary>Returns the memory that evicting a key frees, including its part of the derived state.</summary>
     public static long BytesOf(KeyValueState state, Item item, int database) =>
         item.Memory.At(state.Features) + (database == 0 ? state.Derived.BytesOf(item) : 0);
-
-    private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database) =>
-        state.TableOf(database)?.EvictableCount(policy) ?? 0;
-
-    /// <summary>A lock is never evicted (rule R32). A hash in which only fields expire is not volatile.</summary>
-    private static bool IsCandidate(Item item, EvictionPolicy policy) =>
-        !item.IsLock && (!policy.IsVolatile() || item.ExpireAt != Item.NoExpiry);
 
     private static long FloorBytesOf(KeyValueState state, Item item, int database) =>
         BytesOf(state, item, database) - KeySize.SeparableBytesOf(item);
@@ -111,10 +82,10 @@ internal sealed class KeyEvictor(long seed)
     private void ChooseForFloor(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
     {
         var (bytes, rareBytes) = (use.FloorExcess + (use.FloorMax / MarginDivisor), Math.Min(use.FloorMax / RareDivisor, RareBytesMax));
-        Sample(state, use.Policy, bytes, use.FloorMax + use.FloorExcess, FloorSampleMin);
-        var keysPerSample = (double)CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
+        _sample.Draw(state, use.Policy, bytes, use.FloorMax + use.FloorExcess, FloorSampleMin);
+        var keysPerSample = (double)EvictionSample.CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
         var (stubs, resident) = (0.0, 0.0);
-        Filter(state, (item, database) =>
+        _sample.Filter(state, (item, database) =>
         {
             if (DataFileFormat.IsSeparate(item)) stubs += keysPerSample * FloorBytesOf(state, item, database);
             else if (item.Location.Address.IsObject && item.Memory.Bytes > rareBytes) return false; // All of these are added below.
@@ -126,105 +97,14 @@ internal sealed class KeyEvictor(long seed)
         {
             foreach (var item in state.TableOf(database)?.LargeResidentKeys.Above(rareBytes) ?? [])
             {
-                if (!IsCandidate(item, use.Policy)) continue;
+                if (!EvictionSample.IsCandidate(item, use.Policy)) continue;
                 resident += BytesOf(state, item, database);
-                _sample.Add(new Candidate(item.Location.Address, database));
-                _scores.Add(item.Memory.Bytes > use.FloorMax ? 0 : ScoreOf(item, use.Policy, state));
+                _sample.Add(state, use.Policy, item, database, goesFirst: item.Memory.Bytes > use.FloorMax);
             }
         }
 
         var evictsStubs = resident <= Math.Max(0, stubs + resident - use.FloorExcess) / 2;
-        if (DividesFloor) Filter(state, (item, _) => DataFileFormat.IsSeparate(item) == evictsStubs);
-        Take(state, bytes, FloorBytesOf, into);
+        if (DividesFloor) _sample.Filter(state, (item, _) => DataFileFormat.IsSeparate(item) == evictsStubs);
+        _sample.Take(state, bytes, FloorBytesOf, into);
     }
-
-    private void Filter(KeyValueState state, Func<Item, int, bool> keeps)
-    {
-        var count = 0;
-        for (var i = 0; i < _sample.Count; i++)
-        {
-            var (address, database) = _sample[i];
-            if (!keeps(state.TableOf(database)!.Heap.Read(address, hash: 0, _view)!, database)) continue;
-            (_sample[count], _scores[count]) = (_sample[i], _scores[i]);
-            count++;
-        }
-
-        CollectionsMarshal.SetCount(_sample, count);
-        CollectionsMarshal.SetCount(_scores, count);
-    }
-
-    /// <summary>Appends the sampled keys with the lowest scores until they free enough, and empties the sample.</summary>
-    private void Take(KeyValueState state, long bytes, Func<KeyValueState, Item, int, long> freedBy, List<(Item Item, int Database)> into)
-    {
-        CollectionsMarshal.AsSpan(_scores).Sort(CollectionsMarshal.AsSpan(_sample));
-        for (var i = 0; i <= _sample.Count / SamplesPerKeyMin && i < _sample.Count && bytes > 0; i++)
-        {
-            var (address, database) = _sample[i];
-            var heap = state.TableOf(database)!.Heap;
-            into.Add((heap.KeyAt(address, _view), database));
-            bytes -= freedBy(state, heap.Read(address, hash: 0, _view)!, database);
-        }
-
-        _sample.Clear();
-        _scores.Clear();
-        _view.Clear();
-    }
-
-    /// <summary>Samples enough keys to free some bytes of a total to which all keys contribute.</summary>
-    private void Sample(KeyValueState state, EvictionPolicy policy, long bytes, long totalBytes, int countMin)
-    {
-        var candidates = CandidatesIn(state, policy);
-        if (candidates == 0) return;
-        var average = Math.Max(1, totalBytes / state.Count);
-        var count = Math.Clamp(SamplesPerKey * bytes / average, countMin, SampleMax);
-
-        // The keys of all databases compete. Each has a share of the sample that is rounded at random, so that a small one is not spared.
-        for (var database = 0; database < Limits.DatabasesMax; database++)
-        {
-            var share = ((count * CandidatesIn(state, policy, database)) + _random.NextBelow(candidates)) / candidates;
-            if (share > 0) Sample(state, policy, database, (int)share);
-        }
-    }
-
-    /// <summary>Adds about <paramref name="count"/> keys of a database to the sample.</summary>
-    private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
-    {
-        var table = state.TableOf(database)!;
-        if (policy == EvictionPolicy.VolatileTtl)
-        {
-            table.Expiries.Collect(Item.NoExpiry - 1, count, _found);
-            _found.RemoveAll(address => !IsCandidate(table.Heap.Read(address, hash: 0, _view)!, policy)); // Locks tend to expire first.
-        }
-
-        if (!policy.IsVolatile()) table.Sample((int)_random.NextBelow(KeyTable.PartitionCount), count, _found);
-        else if (_found.Count <= count / 2) table.Expiries.Sample(count, ref _random, _found);
-
-        foreach (var address in _found)
-        {
-            var item = table.Heap.Read(address, hash: 0, _view)!;
-            if (!IsCandidate(item, policy)) continue;
-            _sample.Add(new Candidate(address, database));
-            _scores.Add(ScoreOf(item, policy, state));
-        }
-
-        _found.Clear();
-    }
-
-    /// <summary>Returns an item's score; the lowest is evicted first. Items with equal recency are ordered by their last write.</summary>
-    private ulong ScoreOf(Item item, EvictionPolicy policy, KeyValueState state)
-    {
-        // Expiry may lag behind, and what it has left goes before any live key.
-        if (item.IsExpired(state.ExpiryTime)) return 0;
-        var (usage, clock) = (item.Usage, state.UsageClock);
-        var recency = ((ulong)usage.RecencyAt(clock) << 32) | (uint)item.Version.Value;
-        return policy switch
-        {
-            EvictionPolicy.AllKeysLru or EvictionPolicy.VolatileLru => recency,
-            EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu => ((ulong)usage.LevelAt(clock) << 59) | recency,
-            EvictionPolicy.VolatileTtl => (ulong)item.ExpireAt,
-            _ => (ulong)_random.NextBelow(long.MaxValue),
-        };
-    }
-
-    private readonly record struct Candidate(BlockAddress Address, int Database);
 }

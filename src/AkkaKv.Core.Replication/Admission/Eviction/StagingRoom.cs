@@ -39,7 +39,7 @@ internal static class StagingRoom
         // Below level 7, the end of a move holds its records twice, and it cannot be refused. One slot may be of any size.
         if (!state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
         if (use.Max == 0) return false;
-        return use.Evicts && KeyEvictor.CandidatesIn(state, use.Policy) > 0
+        return use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0
             ? use.Bytes >= use.Max && state.StagedBytes >= use.Max / MemoryUse.MoveEvictionDivisor
             : use.Bytes >= MaxForMoves(use.Max);
     }
