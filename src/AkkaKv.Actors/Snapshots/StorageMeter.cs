@@ -13,6 +13,7 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
     {
         var (size, files) = (storage.SnapshotSize, storage.Snapshots.DataFiles);
         var (applied, last) = (state.AppliedIndex, LogIndex.Min(state.ReplayedUpTo, state.LastLogIndex));
+        var hasFigures = storage.Snapshots.Preload.HasTiering || damagedValues > 0;
         return status with
         {
             DataFiles = size.DataFiles,
@@ -24,7 +25,7 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
             IsDamaged = storage.IsSnapshotDamaged,
             Replay = applied < last ? (applied - replayedAfter, last - replayedAfter) : default,
             ValuesToPreload = state.Residency is { IsPreloading: true } ? state.Tiers.Stubs : 0,
-            Tiering = !storage.Snapshots.Preload.HasTiering || files.Values is not { } values ? null : new TieringStatus
+            Tiering = !hasFigures || files.Values is not { } values ? null : new TieringStatus
             {
                 IsActive = state.IsTiered,
                 DataBytesMax = state.MemoryLimits?.Servers.DataMax is < ServerLimits.FigureMax and { } max ? max : 0,

@@ -5,7 +5,7 @@ internal sealed record StorageStatus
 {
     public static StorageStatus None { get; } = new();
 
-    /// <summary>Null without tiering, and until the server has loaded its keys.</summary>
+    /// <summary>Null without tiering or damaged values, and until the server has loaded its keys.</summary>
     public TieringStatus? Tiering { get; init; }
 
     /// <summary>When the last checkpoint was complete.</summary>

@@ -28,9 +28,10 @@ public sealed class PreloadingTests : ProcessTestBase
         Assert.Equal(("replayed", "<1>"), (server.Ask("GETRANGE k0 0 7"), server.Ask($"GETRANGE k1 {Offset} -1")));
         await server.Process.WaitForOutputAsync("values, and 1 are only on disk");
         Assert.Contains("the key 'damaged' cannot be read", server.Ask("GET damaged"));
-        Assert.DoesNotContain("tiering_", server.Ask("INFO memory"));
+        await Wait.UntilAsync(() => client.Do("INFO", "memory").Contains("tiering_damaged_values:1", StringComparison.Ordinal));
         client.Require("DEL", "damaged");
         await server.Process.WaitForOutputAsync("No damaged value is left");
+        Assert.DoesNotContain("tiering_", server.Ask("INFO memory"));
         Assert.Contains("values_to_preload:0", server.Ask("INFO persistence"));
         var ends = client.RequireAll(Keys.ConvertAll(static key => (string[])["GETRANGE", $"k{key}", $"{Offset}", "-1"]));
         Assert.Equal(Keys.Select(static key => $"<{key}>"), ends.Select(static end => end.Text));
