@@ -111,6 +111,7 @@ internal sealed class Replica : IReplicaView
         _status = new StatusPublisher(
             settings, clock, _time, _acceptor, _leader, _log, _disk, _applier, _leases, _snapshots, _divergence, _rosters, _guard, _proven,
             _memory, _clients, _replay, _election);
+        _forwarder.OnReplying = _status.OnReplying;
         _onEntryApplied = OnEntryApplied;
 
         RecoveredBytes = recovered.OmittedBytes;

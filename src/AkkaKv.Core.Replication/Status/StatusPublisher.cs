@@ -34,6 +34,12 @@ internal sealed class StatusPublisher(
         _dueAt = now + settings.HeartbeatInterval;
     }
 
+    /// <summary>Gateways refuse writes by the status, so it must change before a client learns that it has made room.</summary>
+    public void OnReplying()
+    {
+        if (_last is { IsOutOfMemory: true } last && !clients.Admission.IsOutOfMemory) _last = last with { IsOutOfMemory = false };
+    }
+
     private ReplicaStatus Describe(Instant now)
     {
         var (state, isLeaderActive) = (applier.State, leader.IsActive);

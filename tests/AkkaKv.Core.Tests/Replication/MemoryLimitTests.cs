@@ -11,6 +11,20 @@ public sealed class MemoryLimitTests
 
     public static TheoryData<int> Levels => [FeatureLevel.V6, FeatureLevel.Current];
 
+    [Fact]
+    public void A_client_that_has_made_room_never_sees_a_status_that_refuses_its_next_write()
+    {
+        var cluster = Limited(FeatureLevel.Current);
+        Fill(cluster, ordinal: 1, valueBytes: 10_000);
+        var replica = cluster.Servers[1].Replica!;
+        List<bool> refuses = [replica.Status.IsOutOfMemory];
+
+        cluster.Submit(1, static writer => writer.Add("DEL", "k0", "k1")).OnReplied = () => refuses.Add(replica.Status.IsOutOfMemory);
+        cluster.Run(10);
+
+        Assert.Equal([true, false], refuses);
+    }
+
     [Theory]
     [MemberData(nameof(Levels))]
     public void Writes_are_refused_at_the_limit_while_reads_and_deletes_continue(int level)

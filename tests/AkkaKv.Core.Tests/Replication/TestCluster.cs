@@ -193,6 +193,8 @@ internal sealed class TestReply : IClientReplySink
 
     public bool IsWithdrawn { get; set; }
 
+    public Action? OnReplied { get; set; }
+
     /// <summary>The status, or <see cref="ReplyStatus.OutOfMemory"/> if the log has refused the command instead of its origin.</summary>
     public ReplyStatus? Outcome => Reply?.Results.Span.StartsWith("-OOM "u8) == true ? ReplyStatus.OutOfMemory : Status;
 
@@ -209,6 +211,7 @@ internal sealed class TestReply : IClientReplySink
     {
         Assert.Null(Reply);
         Reply = reply;
+        OnReplied?.Invoke();
     }
 }
 

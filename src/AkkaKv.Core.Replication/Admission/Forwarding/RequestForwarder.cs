@@ -57,6 +57,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     public EvictionTurns Turns { get; } = new(settings.SlowHolder);
 
+    /// <summary>Called before a client gets the result of its request, which may be in the middle of an entry.</summary>
+    public Action? OnReplying { get; set; }
+
     /// <summary>True unless this server must leave the room that eviction makes to another.</summary>
     public bool HasTurn => Turns.MaySend(_session);
 
@@ -235,6 +238,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
                 _unexecuted.Enqueue((sequence, WasTurnedAway: true));
                 break;
             case RequestOutcome.Executed or RequestOutcome.Repeated:
+                OnReplying?.Invoke();
                 var tookLong = work >= Limits.EntryWorkBytesMax;
                 Complete(sequence, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, tookLong));
                 break;
