@@ -1,4 +1,4 @@
-namespace AkkaKv.Compatibility.Tests;
+namespace AkkaKv.Compatibility.Tests.Recording;
 
 /// <summary>
 /// Takes a store through each state of its memory limit (rule R23), and leaves no key behind. The commands are pipelined, so that the log
@@ -81,7 +81,7 @@ internal static class MemoryLimitWorkload
     }
 
     /// <summary>Sends commands, at least one of which must get an error.</summary>
-    private static void Expect(RawClient client, string error, params string[][] commands)
+    public static void Expect(RawClient client, string error, params string[][] commands)
     {
         var replies = client.Pipeline(commands);
         if (!Array.Exists(replies, reply => reply.IsError && reply.Text.StartsWith(error, StringComparison.Ordinal)))
