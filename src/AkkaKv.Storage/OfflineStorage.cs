@@ -68,7 +68,7 @@ internal sealed class OfflineStorage : IDisposable
     {
         using var snapshot = OpenSnapshot();
         if (snapshot is null) return new KeyValueState(Identity.ClusterId);
-        if (!snapshot.IsTiered) return snapshot.ReadState();
+        if (!snapshot.IsTiered && !snapshot.DataFiles.Any(static file => file.HasExternalValues)) return snapshot.ReadState();
         snapshot.Verify();
         snapshot.Values = Values.Store;
         return snapshot.ReadState();

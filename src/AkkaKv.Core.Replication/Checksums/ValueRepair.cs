@@ -40,10 +40,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     }
 
     /// <summary>Answers requests from a state that has been given up. The keys that its last entry has not changed are intact.</summary>
-    public void Answer(KeyValueState state, Epoch epoch)
-    {
-        if (!state.Observers.HasReplaced) _responder.Step(state, epoch);
-    }
+    public void Answer(KeyValueState state, Epoch epoch) => _responder.Step(state, epoch);
 
     /// <summary>Called between entries, while the state can be trusted, and at least at each heartbeat.</summary>
     public void Step(KeyValueState state, Epoch epoch, ReplicaSet peers, Instant now)

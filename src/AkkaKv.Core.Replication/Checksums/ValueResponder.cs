@@ -34,6 +34,9 @@ internal sealed class ValueResponder(Ready ready)
         // Either server may be behind. One that waits for a snapshot may have the last copy.
         var hasSameTables = state.TablesSince <= request.Applied && request.TablesSince <= state.AppliedIndex;
         if (request.Database >= Limits.DatabasesMax || !hasSameTables) return null;
+
+        // A state that was given up has stopped within an entry, whose writes so far need not be its last.
+        if (request.Version > state.AppliedIndex || state.Observers.HasReplaced) return null;
         var item = state.TableOf(request.Database)?.FindStored(request.Key.Span, state.HashOf(request.Key.Span));
         return item?.Version == request.Version && DataFileFormat.IsSeparate(item, includesShort: true) ? item : null;
     }

@@ -218,6 +218,37 @@ public sealed class UnreadableValueTests : IValueReaders
         Assert.All(ready.Send, static sent => Assert.True(sent.Message is Message.ValueFound { Id: 1 }));
     }
 
+    [Theory]
+    [InlineData("SET other x")]
+    [InlineData("SWAPDB 1 2")]
+    public void A_state_that_has_stopped_within_an_entry_gives_nothing_that_the_entry_may_have_changed(string command)
+    {
+        var (ready, key) = (new Ready(), "other"u8.ToArray());
+        var responder = new ValueResponder(ready);
+        _store.Apply(writer => writer.Transaction([], command, "APPEND key x"));
+        FailFor(1_000);
+        Assert.Throws<ColdValueException>(() => _state.Apply(_store.LastEntry, _store));
+
+        responder.OnRequest(default, new(default, 1, _state.TablesSince, _store.LastEntry.Index, 0, key, Find("other").Version));
+        _background.Clear();
+        responder.Step(_state, default);
+
+        Assert.Empty(_background);
+    }
+
+    [Fact]
+    public void A_stopped_store_without_tiering_opens_with_its_external_values()
+    {
+        FailFor(1_000);
+        ReplaceFile();
+        _store.Disk.Inject = null;
+        _store.Disk.Kill();
+
+        using var offline = OfflineStorage.Open(_store.Disk);
+
+        Assert.Equal(Value, Encoding.ASCII.GetString(offline.LoadSnapshot().Find("key"u8)!.Value));
+    }
+
     void IValueReaders.Start(Action work, bool isForLog) => _background.Add(work);
 
     private Item Find(string name)
