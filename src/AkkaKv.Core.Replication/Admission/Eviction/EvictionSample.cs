@@ -78,7 +78,8 @@ internal sealed class EvictionSample(long seed)
     }
 
     /// <summary>Samples enough keys to free some bytes of a total to which all keys contribute.</summary>
-    public void Draw(KeyValueState state, EvictionPolicy policy, long bytes, long totalBytes, int countMin)
+    /// <param name="isUniform">True if the sample must represent all candidates, even if the policy knows its first ones.</param>
+    public void Draw(KeyValueState state, EvictionPolicy policy, long bytes, long totalBytes, int countMin, bool isUniform)
     {
         var candidates = CandidatesIn(state, policy);
         if (candidates == 0) return;
@@ -89,7 +90,7 @@ internal sealed class EvictionSample(long seed)
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
             var share = ((count * CandidatesIn(state, policy, database)) + _random.NextBelow(candidates)) / candidates;
-            if (share > 0) Sample(state, policy, database, (int)share);
+            if (share > 0) Sample(state, policy, database, (int)share, isUniform);
         }
     }
 
@@ -97,10 +98,10 @@ internal sealed class EvictionSample(long seed)
         state.TableOf(database)?.EvictableCount(policy) ?? 0;
 
     /// <summary>Adds about <paramref name="count"/> keys of a database to the sample.</summary>
-    private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
+    private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count, bool isUniform)
     {
         var table = state.TableOf(database)!;
-        if (policy == EvictionPolicy.VolatileTtl)
+        if (policy == EvictionPolicy.VolatileTtl && !isUniform)
         {
             table.Expiries.Collect(Item.NoExpiry - 1, count, _found);
             _found.RemoveAll(address => !IsCandidate(table.Heap.Read(address, hash: 0, _view)!, policy)); // Locks tend to expire first.

@@ -44,7 +44,7 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
     public void Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<(Item Item, int Database)> into)
     {
-        _sample.Draw(state, policy, bytes, state.MemoryBytes, SampleMin);
+        _sample.Draw(state, policy, bytes, state.MemoryBytes, SampleMin, isUniform: false);
         _sample.Take(state, bytes, BytesOf, into);
     }
 
@@ -82,7 +82,7 @@ internal sealed class KeyEvictor(long seed)
     private void ChooseForFloor(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
     {
         var (bytes, rareBytes) = (use.FloorExcess + (use.FloorMax / MarginDivisor), Math.Min(use.FloorMax / RareDivisor, RareBytesMax));
-        _sample.Draw(state, use.Policy, bytes, use.FloorMax + use.FloorExcess, FloorSampleMin);
+        _sample.Draw(state, use.Policy, bytes, use.FloorMax + use.FloorExcess, FloorSampleMin, isUniform: true);
         var keysPerSample = (double)EvictionSample.CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
         var (stubs, resident) = (0.0, 0.0);
         _sample.Filter(state, (item, database) =>

@@ -72,8 +72,9 @@ internal readonly struct MemoryUse
     /// <summary>The limit of the floor, which is the data without what can be cold; 0 without tiering.</summary>
     public long FloorMax { get; }
 
-    /// <summary>The bytes of the floor that eviction must free. Uploads and recorded results leave it by themselves.</summary>
-    public long FloorExcess => FloorMax == 0 ? 0 : Excess + Max - _state.SessionBytes - _state.Tiers.SeparableBytes - FloorMax;
+    /// <summary>The bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
+    public long FloorExcess =>
+        FloorMax == 0 ? 0 : Math.Max(-RoomInHeap, Excess + Max - _state.SessionBytes - _state.Tiers.SeparableBytes - FloorMax);
 
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
     public long UncountedBytes => Math.Max(0, _offloadedBytes);
@@ -100,8 +101,7 @@ internal readonly struct MemoryUse
         {
             // Uploads and recorded results end without eviction, so they hold up writes only when the heap requires it.
             var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedMax) - (Excess - _state.SessionBytes);
-            var inHeap = Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess - _offloadedBytes);
-            return Math.Min(inCache, inHeap);
+            return Math.Min(inCache, RoomInHeap);
         }
     }
 
@@ -138,6 +138,8 @@ internal readonly struct MemoryUse
             return bytes;
         }
     }
+
+    private long RoomInHeap => Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess - _offloadedBytes);
 
     /// <summary>What <see cref="Max"/> is without the evictable keys. With tiering, it falls with each value that can be cold.</summary>
     private long MaxAfterEviction

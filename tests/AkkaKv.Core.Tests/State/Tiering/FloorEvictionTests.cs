@@ -70,6 +70,30 @@ public sealed class FloorEvictionTests
         Assert.Equal((Keys, MemoryPressure.Full), (CountOf("cold", Keys), Use.Pressure));
     }
 
+    [Fact]
+    public void Cold_keys_keep_their_half_although_they_expire_first()
+    {
+        _policy = EvictionPolicy.VolatileTtl;
+
+        Write("short", 5 * Keys, length: 100);
+
+        Assert.InRange(_log.State.EvictedCount, 1, 5 * Keys);
+        Assert.Equal(Keys, CountOf("cold", Keys));
+    }
+
+    [Fact]
+    public void Eviction_makes_room_for_a_recorded_result_that_writes_wait_for()
+    {
+        WriteResident(count: 200, length: 5_000);
+        _log.Do("SETRANGE", "long", $"{MemoryMax / 3}", "x");
+        _log.Request(_log.OpenSession(ordinal: 2, incarnation: 7), 1, 1, static writer => writer.Add("GET", "long"));
+        Assert.Equal(MemoryPressure.Evicting, Use.Pressure);
+
+        Evict();
+
+        Assert.Equal(MemoryPressure.None, Use.Pressure);
+    }
+
     private int CountOf(string prefix, int count) =>
         Enumerable.Range(0, count).Count(key => _log.State.Find(TestLog.Bytes($"{prefix}{key}")) is not null);
 
