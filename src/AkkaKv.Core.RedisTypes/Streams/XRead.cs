@@ -123,13 +123,17 @@ internal sealed class XRead() : Operation(
         x.Reply.Table(unread.Count);
         foreach (var key in unread)
         {
-            // Keeping the streams from the first pass would keep all cold ones in memory.
-            if (x.Budget.IsExceeded || !x.TryFind<StreamValue>(x[key], out var stream)) return;
-            var count = CountUnread(ref x, key + options.Streams, stream);
-            if (count == 0) return; // The state has changed under a read, which is therefore repeated.
+            if (x.Budget.IsExceeded) return;
             x.Reply.Row();
             x.Reply.Bulk(x[key]);
-            x.WriteEntries(stream.Elements.At(stream.Count - count), Math.Min(options.Count, count));
+
+            // Keeping the streams of the first pass would keep all cold ones in memory. A script outside the log may find a stream
+            // changed. It is then repeated, but parses the reply first.
+            var stream = StreamReadOptions.StreamIn(x.Find(x[key]));
+            if (stream is { } found && CountUnread(ref x, key + options.Streams, found) is > 0 and var count)
+                x.WriteEntries(found.Elements.At(found.Count - count), Math.Min(options.Count, count));
+            else
+                x.Reply.Array(0);
         }
     }
 

@@ -75,6 +75,20 @@ public sealed class ReadOnlyScriptTests
         Assert.InRange(await reader, 1, int.MaxValue);
     }
 
+    [Fact]
+    public async Task Script_can_parse_the_reply_of_XREAD_although_its_stream_vanishes()
+    {
+        const string Script = "redis.call('XREAD', 'STREAMS', 'stream', 0) return 1";
+        _log.Do("EVAL_RO", Script, "0");
+        var writer = Task.Run(() =>
+        {
+            for (var i = 0; i < 20_000; i++) _log.Do(i % 2 == 0 ? ["XADD", "stream", "1-1", "f", "v"] : ["DEL", "stream"]);
+        });
+
+        while (!writer.IsCompleted) Assert.Equal(":1\r\n", Read(Script));
+        await writer;
+    }
+
     /// <summary>Returns the reply of a script, or null if it must go through the log.</summary>
     private string? Read(string script)
     {
