@@ -26,7 +26,7 @@ internal sealed class Move() : Operation(
 
         var item = x.Find(x[1]);
         x.SelectDatabase(destination);
-        var target = x.LookupForWrite(x[1]);
+        var target = x.LookupToReplace(x[1]);
         var moves = item is not null && target.Item is null;
         x.SelectDatabase(source);
         if (moves) x.Remove(item!, "move_from");

@@ -68,7 +68,7 @@ internal sealed class Copy() : Operation(
 
         var source = x.Find(x[1]);
         x.SelectDatabase(database);
-        var target = x.LookupForWrite(x[2]);
+        var target = x.LookupToReplace(x[2]);
         var copies = source is not null && (target.Item is null || replaces);
         if (copies && !x.MayGrow(target.Item, source!.MemoryBytes))
         {

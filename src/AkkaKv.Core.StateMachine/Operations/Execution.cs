@@ -213,6 +213,9 @@ internal ref struct Execution
         ? LookupForWrite(key, ItemAccess.View).Item
         : _read.Find(Arguments, key, Database, _operation, needsElements: false);
 
+    /// <summary>Like <see cref="LookupForWrite"/>, for a key whose value the command does not read. A cold one is not loaded.</summary>
+    public readonly WriteTarget LookupToReplace(ReadOnlySpan<byte> key) => Keyspace.LookupStored(key, Log.ExpiryTime, ItemAccess.Open);
+
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
     /// <param name="access"><see cref="ItemAccess.View"/> if the command does not need the elements of a collection.</param>
     public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key, ItemAccess access = ItemAccess.Open)

@@ -206,6 +206,19 @@ public sealed class TieredLimitTests
         }
     }
 
+    [Fact]
+    public void A_destination_in_another_database_is_not_read()
+    {
+        Fill("HSET # a LONG");
+        const string Script = "redis.call('SELECT', 1) redis.call('RPUSH', 'key0:', 'new') "
+            + "return redis.call('MOVE', 'key0:', 0) .. redis.call('COPY', 'key0:', 'key1:', 'DB', 0, 'REPLACE')";
+
+        Assert.Contains("01", _log.Do("EVAL", Script, "0"));
+
+        Assert.Equal(0, _disk.Values.Reads);
+        Assert.Equal("1", _log.Do("LLEN", "key1:"));
+    }
+
     private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
 
     private void Fill(string command)
