@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Memory;
@@ -99,6 +100,12 @@ internal sealed class CurrentCommand(
         return ProcessorStep.Continue;
     }
 
+    /// <summary>Such a read stays out of the log, where every server would load the value, and none could reply with an error.</summary>
+    private bool ReadsColdValue(CommandSpec command, RequestArguments arguments) =>
+        command.Is(CommandFlags.ReadOnly) && context.View.State is { HasColdValues: true } state
+        && command is Operation { Keys.First: > 0 and var first } operation && first < arguments.Count
+        && !operation.IgnoresValues(arguments) && state.Peek(arguments[first], _client.Database, ItemAccess.View) is ColdItem;
+
     private RoutingFlags GetRoutingFlags(CommandSpec command, RequestArguments arguments)
     {
         var flags = Progress;
@@ -111,7 +118,7 @@ internal sealed class CurrentCommand(
                 flags |= RoutingFlags.Large;
         }
 
-        if (!writes.IsEmpty)
+        if (!writes.IsEmpty && !ReadsColdValue(command, arguments))
             flags |= RoutingFlags.HasPendingWrites;
         if (_client.User is not { IsUnrestricted: true })
             flags |= RoutingFlags.RestrictedUser;

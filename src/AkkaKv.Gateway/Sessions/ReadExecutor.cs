@@ -239,6 +239,7 @@ internal sealed class ReadExecutor(
 
     private bool TryReadPinned(IPinnedRead pinned, in ReadEnvironment environment)
     {
+        var database = context.Client.Database;
         try
         {
             return pinned is PinnedTransaction transaction
@@ -248,6 +249,7 @@ internal sealed class ReadExecutor(
         catch (ColdValueException failure)
         {
             // The read has loaded a document or a deferred value by itself.
+            context.Client.Database = database;
             context.Replies.LengthMax = long.MaxValue;
             context.AbandonReply();
             context.Replies.Error(failure.Error);

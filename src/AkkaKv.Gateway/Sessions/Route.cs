@@ -67,7 +67,7 @@ internal enum RoutingFlags
     /// <summary>The open transaction contains nothing but reads.</summary>
     TransactionOnlyReads = 1 << 1,
 
-    /// <summary>Earlier commands of the pipeline are in the write batch and have no reply yet.</summary>
+    /// <summary>Earlier commands of the pipeline are in the write batch and have no reply yet. A read may join them.</summary>
     HasPendingWrites = 1 << 2,
 
     /// <summary>The user lacks some permission. The commands of its scripts are checked only in the log.</summary>

@@ -78,7 +78,7 @@ public sealed class TieringTests : ProcessTestBase
         using var client = server.Connect();
         Assert.Contains("the key 'key0' cannot be read", client.Do("MGET", "key2", "key0"));
         Assert.Equal([":2", ":1", "+OK"], client.Ask("EXISTS key0 key1", "DEL key0", $"SET key1 {ValueOf(1)}"));
-        Assert.Contains("cannot be read", client.Do("GET", "key3"));
+        Assert.Contains("cannot be read", client.Ask("DEL absent", "GET key3", "DEL absent")[1]);
         await DamageAsync(server, [3], undoes: true);
         await server.Process.WaitForOutputAsync("No damaged value is left");
         await Wait.UntilAsync(() => !files.Exists(File.Exists), timeout: TimeSpan.FromSeconds(20));

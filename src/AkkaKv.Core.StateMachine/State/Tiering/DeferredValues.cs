@@ -28,11 +28,11 @@ internal sealed class DeferredValues(ValueUse use)
         _loaded = null;
     }
 
-    /// <inheritdoc cref="ColdItem.Load"/>
+    /// <summary>The value is not promoted, because it would displace those that the read has pinned.</summary>
     public Item Load(ColdItem item)
     {
         if ((_loaded ??= []).TryGetValue(item.Address, out var value)) return value;
         if (use == ValueUse.InTurn) _loaded.Clear();
-        return _loaded[item.Address] = item.Load();
+        return _loaded[item.Address] = item.Read(ItemAccess.View);
     }
 }
