@@ -192,8 +192,8 @@ internal sealed record Holding(string Name, Func<HoldingLoad, string> Wire)
         client.RequireAll(commands);
     }
 
-    private static void FillList(GatewayFixture fixture, HoldingLoad load) =>
-        Run(fixture, [.. load.Names(8).Chunk(1000).Select(static elements => (string[])["RPUSH", "list", .. elements])]);
+    private static void FillList(GatewayFixture fixture, HoldingLoad load) => Run(
+        fixture, [.. load.Names(8).Chunk(16 * 1024 / load.NameBytes).Select(static part => (string[])["RPUSH", "list", .. part])]);
 
     private static void FillIndex(GatewayFixture fixture, HoldingLoad load)
     {

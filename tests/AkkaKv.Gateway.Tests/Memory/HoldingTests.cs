@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using AkkaKv.Core;
 using Xunit.Abstractions;
@@ -16,7 +15,7 @@ public sealed class HoldingTests(ITestOutputHelper output)
     /// <summary>The heap may grow by this factor more than the share's use, and by <see cref="SlackBytes"/>.</summary>
     private const double Factor = 1.25;
 
-    /// <summary>The pools of the event loop and of other threads, and what the runtime creates on first use.</summary>
+    /// <summary>The pools of other threads, and what the runtime creates on first use.</summary>
     private const int SlackBytes = 1536 * 1024;
 
     private const int ManyClients = 32;
@@ -67,22 +66,12 @@ public sealed class HoldingTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns the live heap without the data, the replica's log, and the arrays that wait in pools.</summary>
-    private static long MeasureHeap(GatewayFixture fixture)
+    private static long MeasureHeap(GatewayFixture fixture, PoolDrainer pool)
     {
         lock (fixture.Replica.Entries)
             fixture.Replica.Entries.Clear();
         fixture.Replica.Broadcasts.Clear();
-        for (var length = 16; length <= 4 << 20; length *= 2)
-        {
-            // The pool is empty once it has to allocate.
-            for (var allocated = 0L; allocated < length;)
-            {
-                var before = GC.GetAllocatedBytesForCurrentThread();
-                ArrayPool<byte>.Shared.Rent(length);
-                allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            }
-        }
-
+        pool.Drain();
         GC.Collect();
         return GC.GetTotalMemory(forceFullCollection: false) - fixture.Replica.State.MemoryBytes - BufferPool.Bytes;
     }
@@ -126,14 +115,15 @@ public sealed class HoldingTests(ITestOutputHelper output)
         });
         var (memory, heap) = (fixture.Context.ClientMemory, fixture.Context.Settings.Heap);
         fixture.Context.SlowLog.Threshold = Statistics.SlowLog.ThresholdOff;
+        var pool = PoolDrainer.For(fixture);
         var load = new HoldingLoad(Client: 0, Holding.TotalBytes / clientCount, nameBytes);
         holding.Prepare?.Invoke(fixture, load);
         using var clients = new HoldingClients(
             Enumerable.Range(0, clientCount).Select(client => holding.Wire(load with { Client = client })), holding.Reads);
         Assert.True(SpinWait.SpinUntil(() => fixture.Context.Clients.Count == 0, RawClient.Timeout));
-        SpinWait.SpinUntil(() => MeasureHeap(fixture) > 0 && !Previous.IsAlive, TimeSpan.FromSeconds(5));
+        SpinWait.SpinUntil(() => MeasureHeap(fixture, pool) > 0 && !Previous.IsAlive, TimeSpan.FromSeconds(5));
         Previous.Target = fixture.Context;
-        var (heapAtStart, usedAtStart) = (MeasureHeap(fixture), memory.Bytes);
+        var (heapAtStart, usedAtStart) = (MeasureHeap(fixture, pool), memory.Bytes);
 
         clients.Connect(holding.UsesSentinelPort ? fixture.Context.Sentinel!.Endpoint! : fixture.Endpoint);
         Settle(fixture, clients);
@@ -150,7 +140,7 @@ public sealed class HoldingTests(ITestOutputHelper output)
             {
                 Settle(fixture, clients);
                 fixture.Sweep();
-                (grown, used) = (MeasureHeap(fixture) - heapAtStart, heap.UsedOf(HeapShare.Clients) - usedAtStart);
+                (grown, used) = (MeasureHeap(fixture, pool) - heapAtStart, heap.UsedOf(HeapShare.Clients) - usedAtStart);
                 var isLoaded = holding.LeastBytes == 0
                     ? AreDone(fixture)
                     : limitBytes == LowLimitBytes || Math.Min(grown, used) >= holding.LeastBytes;
