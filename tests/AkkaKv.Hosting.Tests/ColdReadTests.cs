@@ -77,10 +77,13 @@ public sealed class ColdReadTests
         var (readers, disk) = ((await AllColdAsync(server)).Readers, new TaskCompletionSource());
         for (var thread = 0; thread < 64; thread++) readers.Start(disk.Task.Wait, isForLog: true);
 
+        var embedded = Record.ExceptionAsync(async () => await server.Store.GetAsync("key"));
         var replies = client.Ask("MULTI", "GET key", "EXEC", "EXISTS key");
+        await Task.WhenAny(embedded, Task.Delay(RawClient.Timeout));
         disk.SetResult();
 
         Assert.StartsWith("-TRYAGAIN this server's disk", replies[2]);
+        Assert.Contains("this server's disk", (await embedded)?.Message);
         Assert.Equal([":1", "value"], [replies[3], client.Do("GET", "key")]);
     }
 

@@ -103,7 +103,14 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
                 throw KeyValueStoreException.FromError(failure.Error);
             var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             values.Load(isForLog: false, loaded.SetResult);
-            await loaded.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                await loaded.Task.WaitAsync(options.RequestTimeout, cancellation).ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                throw KeyValueStoreException.FromError(StatusErrors.DiskStalled);
+            }
         }
     }
 
