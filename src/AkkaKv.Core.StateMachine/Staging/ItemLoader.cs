@@ -29,7 +29,7 @@ internal sealed class ItemLoader(Databases databases)
         if (header.Database == Databases.SystemDatabase && !StagedScripts.IsScriptCache(header, x.Features)) return Malformed(header);
 
         var keyspace = databases.Open(header.Database);
-        var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
+        var target = keyspace.LookupStored(header.Key, timestamp: 0, ItemAccess.Open);
         if (collection is not null)
         {
             if (target.Item is not null) keyspace.Remove(target.Item);

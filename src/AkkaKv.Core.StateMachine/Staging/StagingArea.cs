@@ -50,7 +50,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     public StateSize Size => databases.Size + StateSize.Dirty(Pending.MemoryBytes);
 
     /// <summary>
-    /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command, or reaches the hard memory
+    /// Applies the next bytes of the stream. It stops after the record that uses up a budget of its command, or reaches the hard memory
     /// limit; <see cref="Offset"/> tells the owner where to continue. From level 6 it also stops before a command that is too large for
     /// that budget. If no byte precedes the command, it refuses the chunk, which then returns as a large command.
     /// </summary>
@@ -60,7 +60,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         var rest = chunk;
         var end = x.Budget.Work + x.Budget.AtomicWorkMax;
         var (allowance, before) = (x.Log.Allowance, Memory.Bytes);
-        while (!rest.IsEmpty && x.Budget.Work < end && x.Log.Allowance.GrowthBytes > 0)
+        while (!rest.IsEmpty && x.Budget.Work < end && x.Log.Allowance.GrowthBytes > 0 && !x.Log.Loads.IsUsedUp)
         {
             var untaken = rest;
 

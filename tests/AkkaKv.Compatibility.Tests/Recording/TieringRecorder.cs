@@ -26,6 +26,8 @@ internal static class TieringRecorder
             server.Process.WaitUntil(() => client.Info("memory", "tiering_active") == 1, "the limits have tiering");
             UseStrings(client);
             UseCollections(client);
+            Import(release, cluster);
+            client.Require("FLUSHALL");
             FillTheFloor(client);
             RecordingWorkload.Fill(client, "cold");
             client.Require("SET", "external", "<external>".PadRight(1000));
@@ -86,6 +88,14 @@ internal static class TieringRecorder
 
         void Create(string arguments) =>
             Array.ForEach(Keys, key => client.Require("EVAL", $"local long = string.rep('v', 500000) redis.call({arguments})", "1", key));
+    }
+
+    /// <summary>Stages commands that change more values than one entry may load.</summary>
+    private static void Import(ServerBuild release, MixedBuildCluster cluster)
+    {
+        var commands = ForAll("SETRANGE # 500000 x").Concat(ForAll("APPEND # y"));
+        File.WriteAllText(cluster.At("changes.aof"), string.Concat(commands.Select(static command => RawClient.Wire(command))));
+        release.Run("import", cluster.At("changes.aof"), "--force", "--servers", cluster[1].Address);
     }
 
     /// <summary>A hash with an expiring field cannot be cold.</summary>

@@ -32,8 +32,8 @@ internal sealed class KeyEvictor(long seed)
         if (use.Max == 0 || use.Policy == EvictionPolicy.NoEviction) return;
 
         // While an area is open, most of the unapplied log is its chunks.
-        var max = use.FloorMax > 0 ? use.UnweightedMax : use.Max;
-        var excess = use.Excess + use.Max - max + (state.Staging.Area is null ? loggedBytes : 0);
+        var max = use.Data.Max;
+        var excess = use.Data.Excess + (state.Staging.Area is null ? loggedBytes : 0);
         if (excess > 0 && TryChooseOversized(state, new MemoryLimit(max, use.Policy), into)) return;
 
         // While large collections count twice, evicting them frees twice their size; the next round finds what is left.
@@ -81,8 +81,9 @@ internal sealed class KeyEvictor(long seed)
     /// </summary>
     private void ChooseForFloor(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
     {
-        var (bytes, rareBytes) = (use.FloorExcess + (use.FloorMax / MarginDivisor), Math.Min(use.FloorMax / RareDivisor, RareBytesMax));
-        _sample.Draw(state, use.Policy, bytes, use.FloorMax + use.FloorExcess, FloorSampleMin, isUniform: true);
+        var max = use.Floor.Max;
+        var (bytes, rareBytes) = (use.FloorExcess + (max / MarginDivisor), Math.Min(max / RareDivisor, RareBytesMax));
+        _sample.Draw(state, use.Policy, bytes, max + use.FloorExcess, FloorSampleMin, isUniform: true);
         var keysPerSample = (double)EvictionSample.CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
         var (stubs, resident) = (0.0, 0.0);
         _sample.Filter(state, (item, database) =>
@@ -99,7 +100,7 @@ internal sealed class KeyEvictor(long seed)
             {
                 if (!EvictionSample.IsCandidate(item, use.Policy)) continue;
                 resident += BytesOf(state, item, database);
-                _sample.Add(state, use.Policy, item, database, goesFirst: item.Memory.Bytes > use.FloorMax);
+                _sample.Add(state, use.Policy, item, database, goesFirst: item.Memory.Bytes > max);
             }
         }
 

@@ -26,21 +26,28 @@ internal static class StagingRoom
     /// <summary>Returns the size up to which a restore may fill a store that has this much data of its own.</summary>
     public static long MaxForRestore(long max, long dataBytes) => max + Math.Max(0, (max / RestoreAllowanceDivisor) - dataBytes);
 
-    /// <summary>Returns the size at which a store that is being restored refuses all writes, including the restore's.</summary>
-    public static long MaxWhileRestoring(KeyValueState state, in MemoryUse use) =>
-        use.Evicts ? use.Max + Math.Max(RestoreExcessBytesMax, use.Max / 8) : MaxForRestore(use.Max, state.DataBytes);
+    /// <summary>Returns true if a store that is being restored refuses all writes, including the restore's.</summary>
+    public static bool RefusesWrites(KeyValueState state, in MemoryUse use)
+    {
+        var evicts = use.Evicts;
+        return IsReached(use.Data) || IsReached(use.Floor);
+
+        bool IsReached(Occupancy size) =>
+            size.Bytes >= (evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : MaxForRestore(size.Max, state.DataBytes));
+    }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>
     public static bool IsFull(KeyValueState state, in MemoryUse use)
     {
         if (state.Staging.Area is null) return false;
-        if (state.Shard?.Incoming is null) return use.Max > 0 && use.Bytes >= MaxForRestore(use.Max, state.DataBytes);
 
         // Below level 7, the end of a move holds its records twice, and it cannot be refused. One slot may be of any size.
-        if (!state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
-        if (use.Max == 0) return false;
-        return use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0
-            ? use.Bytes >= use.Max && state.StagedBytes >= use.Max / MemoryUse.MoveEvictionDivisor
-            : use.Bytes >= MaxForMoves(use.Max);
+        if (use.Data.IsMove && !state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
+        var evicts = use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0;
+        return use.Max > 0 && (IsReached(use.Data) || IsReached(use.Floor));
+
+        bool IsReached(Occupancy size) => !size.IsMove ? size.Bytes >= MaxForRestore(size.Max, state.DataBytes)
+            : evicts ? size.Bytes >= size.Max && size.StagedBytes >= size.MovedBytesMax
+            : size.Bytes >= MaxForMoves(size.Max);
     }
 }

@@ -44,7 +44,7 @@ internal sealed class RequestAdmission(
         {
             var now = clock.Now;
             var use = memory.UseAt(State, now);
-            if (use.Max > 0 && State.Staging.IsRestoring) return use.Bytes >= StagingRoom.MaxWhileRestoring(State, use);
+            if (use.Max > 0 && State.Staging.IsRestoring) return StagingRoom.RefusesWrites(State, use);
             if (use.Pressure == MemoryPressure.Full) return true;
             if (IsEnforced || use.Max == 0 || use.Evicts) return false;
 

@@ -85,7 +85,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         }
     } = MemoryAllowance.Unlimited;
 
-    public LoadBudget Loads { get; } = new();
+    public LoadBudget Loads { get => field ??= new(); private init; }
 
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }
@@ -115,6 +115,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public ApplyContext ForStaged(Databases staged) => new(staged, sessions, new StateParts(staged))
     {
         Live = this,
+        Loads = Loads,
         Index = Index,
         Timestamp = Timestamp,
         Features = Features,

@@ -28,6 +28,9 @@ internal sealed class ExpiryIndex(SlabHeap items)
     /// <summary>The <see cref="KeySize.SeparableBytes"/> of the keys of <see cref="Count"/>.</summary>
     public long SeparableBytes { get; private set; }
 
+    /// <summary>The part of that in locks.</summary>
+    public long LockSeparableBytes { get; private set; }
+
     /// <summary>The number of locks among <see cref="Count"/>.</summary>
     public int LockCount { get; private set; }
 
@@ -115,6 +118,7 @@ internal sealed class ExpiryIndex(SlabHeap items)
         var memory = change * item.Memory;
         (Count, Memory) = (Count + change, Memory + memory);
         SeparableBytes += change * KeySize.SeparableBytesOf(item);
+        if (item.IsLock) LockSeparableBytes += change * KeySize.SeparableBytesOf(item);
         if (item.IsLock) (LockCount, LockMemory) = (LockCount + change, LockMemory + memory);
         _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }

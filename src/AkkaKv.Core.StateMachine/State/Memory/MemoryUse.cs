@@ -21,17 +21,14 @@ internal enum MemoryPressure
 /// </summary>
 internal readonly struct MemoryUse
 {
-    /// <summary>A slot move may evict keys for at most the limit divided by this number, so one that never fits empties no cache.</summary>
-    public const int MoveEvictionDivisor = 4;
-
     /// <summary>Eviction may lag by at most <see cref="HeapLimit.CommandBytes"/> divided by this number beyond the data's share.</summary>
     private const int HeapLagDivisor = 4;
 
     /// <summary>With tiering, what can never be cold leaves <c>max-memory</c> divided by this number to the other values.</summary>
     private const int ValueShareDivisor = 4;
 
-    /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
-    private readonly long _offloadedBytes;
+    /// <summary>With tiering, the limit of the resident data, and what can be cold. Both are 0 without it.</summary>
+    private readonly long _residentMax, _separableBytes;
 
     private readonly KeyValueState _state;
     private readonly MemoryLimits _limits;
@@ -50,11 +47,9 @@ internal readonly struct MemoryUse
         if (!servers.IsTiered || !state.Features.HasCheckpoints) return;
 
         // Resident values fill the data's share, so a command can borrow none of it.
-        var (resident, separable) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), state.Tiers.SeparableBytes);
-        _offloadedBytes = separable - (resident / ValueShareDivisor);
-        FloorMax = resident - (resident / ValueShareDivisor);
-        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, FloorMax + separable));
-        HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - _offloadedBytes);
+        (_residentMax, _separableBytes) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), state.Tiers.SeparableBytes);
+        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, FloorMax + _separableBytes));
+        HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - OffloadedBytes);
     }
 
     /// <summary>The size of the data, with derived state, staged data, uploads and recorded results.</summary>
@@ -69,15 +64,22 @@ internal readonly struct MemoryUse
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
 
-    /// <summary>The limit of the floor, which is the data without what can be cold; 0 without tiering.</summary>
-    public long FloorMax { get; }
+    /// <summary>All data. With tiering, its limit is <c>max-data</c>.</summary>
+    public Occupancy Data => new(Bytes, _residentMax == 0 ? Max : UnweightedMax, _state.StagedBytes, _state.Shard?.Incoming is not null);
 
-    /// <summary>The bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
-    public long FloorExcess =>
-        FloorMax == 0 ? 0 : Math.Max(-RoomInHeap, Excess + Max - _state.SessionBytes - _state.Tiers.SeparableBytes - FloorMax);
+    /// <summary>The data without what can be cold. Without tiering, that is all <see cref="Data"/>.</summary>
+    public Occupancy Floor => _residentMax == 0 ? Data : Data with
+    {
+        Bytes = Bytes - _separableBytes,
+        Max = FloorMax,
+        StagedBytes = _state.StagedBytes - (_state.Staging.Area?.Databases.Tiers.SeparableBytes ?? 0),
+    };
+
+    /// <summary>With tiering, the bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
+    public long FloorExcess => _residentMax == 0 ? 0 : Math.Max(-RoomInHeap, Floor.Excess - _state.SessionBytes);
 
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
-    public long UncountedBytes => Math.Max(0, _offloadedBytes);
+    public long UncountedBytes => Math.Max(0, OffloadedBytes);
 
     public EvictionPolicy Policy { get; }
 
@@ -91,8 +93,8 @@ internal readonly struct MemoryUse
     /// <summary>True if evicting keys can bring the data below its limit. An empty cache has no key to evict, but soon will.</summary>
     public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < MaxAfterEviction);
 
-    /// <summary>The bytes that eviction must free. Nothing is evicted for what a restore has staged (rule R26).</summary>
-    public long Excess => Bytes - _state.StagedBytes + MovedBytes - Max;
+    /// <inheritdoc cref="Occupancy.Excess"/>
+    public long Excess => Math.Max(Data.Excess, Floor.Excess);
 
     /// <summary>The bytes that a cache may still add before its writes wait for eviction; negative if they wait.</summary>
     public long RoomBeforeWaiting
@@ -139,7 +141,14 @@ internal readonly struct MemoryUse
         }
     }
 
-    private long RoomInHeap => Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess - _offloadedBytes);
+    private long FloorMax => _residentMax - ValueShareBytes;
+
+    private long ValueShareBytes => _residentMax / ValueShareDivisor;
+
+    /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
+    private long OffloadedBytes => _separableBytes - ValueShareBytes;
+
+    private long RoomInHeap => Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Floor.Max + Floor.Excess + ValueShareBytes);
 
     /// <summary>What <see cref="Max"/> is without the evictable keys. With tiering, it falls with each value that can be cold.</summary>
     private long MaxAfterEviction
@@ -148,12 +157,13 @@ internal readonly struct MemoryUse
         {
             if (FloorMax == 0) return Max;
             var max = FloorMax;
-            for (var database = 0; database < Limits.DatabasesMax && Policy.IsVolatile(); database++)
-                if (_state.TableOf(database) is { } table) max += table.Files.SeparableBytes - table.Expiries.SeparableBytes;
+            for (var database = 0; database < Limits.DatabasesMax; database++)
+            {
+                if (_state.TableOf(database) is not { Expiries: var expiries } table) continue;
+                max += expiries.LockSeparableBytes + (Policy.IsVolatile() ? table.Files.SeparableBytes - expiries.SeparableBytes : 0);
+            }
+
             return Math.Min(Max, max);
         }
     }
-
-    /// <summary>The staged bytes of a slot move that cause eviction.</summary>
-    private long MovedBytes => _state.Shard?.Incoming is null ? 0 : Math.Min(_state.StagedBytes, Max / MoveEvictionDivisor);
 }

@@ -64,6 +64,10 @@ internal sealed class LoadBudget
         _uncounted.Clear();
     }
 
+    /// <summary>Called before a staged value is changed without a command.</summary>
+    public void CountPatch(scoped in Execution x, Item? item) =>
+        _changedBytes += item is not null && MayBeCold(x, item) ? item.MemoryBytes : 0;
+
     private static Item? Find(scoped in Execution x, scoped ReadOnlySpan<byte> key) =>
         x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key));
 

@@ -94,6 +94,15 @@ public sealed class FloorEvictionTests
         Assert.Equal(MemoryPressure.None, Use.Pressure);
     }
 
+    [Fact]
+    public void Locks_count_toward_the_floor_without_their_values()
+    {
+        for (var key = 0; key < Keys; key++) _log.Do("SET", $"lock{key}", $"1 akkakv-lock:{key:x32} {new string('o', 750)}", "EX", "99999");
+
+        Assert.InRange(_log.State.LockBytes, Use.Floor.Max, long.MaxValue);
+        Assert.True(Use.Evicts);
+    }
+
     private int CountOf(string prefix, int count) =>
         Enumerable.Range(0, count).Count(key => _log.State.Find(TestLog.Bytes($"{prefix}{key}")) is not null);
 
