@@ -17,18 +17,27 @@ internal sealed class ValueReaders : IValueReaders
     private readonly Queue<Action> _forReads = new();
     private int _threads;
     private int _idle;
+    private bool _isWaking;
 
     public void Start(Action work, bool isForLog)
     {
         lock (_monitor)
         {
             (isForLog ? _forLog : _forReads).Enqueue(work);
-            Monitor.Pulse(_monitor);
+            WakeIfNeeded();
             if (_forLog.Count + _forReads.Count <= _idle || _threads == ThreadsMax) return;
             _threads++;
         }
 
         new Thread(Run) { IsBackground = true, Name = "akkakv-values" }.UnsafeStart();
+    }
+
+    /// <summary>One thread is woken at a time, and it wakes the next. An event loop then pays for fewer wake-ups.</summary>
+    private void WakeIfNeeded()
+    {
+        if (_isWaking || _idle == 0 || _forLog.Count + _forReads.Count == 0) return;
+        _isWaking = true;
+        Monitor.Pulse(_monitor);
     }
 
     private void Run()
@@ -48,9 +57,11 @@ internal sealed class ValueReaders : IValueReaders
             {
                 _idle++;
                 mayWait = Monitor.Wait(_monitor, IdleTimeMax);
+                _isWaking = false;
             }
 
             if (work is null) _threads--;
+            WakeIfNeeded();
         }
 
         work?.Invoke();
