@@ -303,6 +303,7 @@ internal class IndexMaintainer : DerivedState
         if (_usage.WorkingBytes > Workspace.BytesMax && !index.OnlyGrows && LacksRoom()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
+        if (old is not null && index.Withdrawn is { } versions) Readers.OnChanging(versions, old);
         Recount(index, before);
         if (index.HasBacklog) Schedule(index);
     }

@@ -28,7 +28,8 @@ internal readonly record struct IndexRoom(long New, long All)
     {
         // An upload is the input of a command, and has that command's share.
         var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes - state.Uploads.MemoryBytes);
-        var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : limit.Max / EvictionMarginDivisor;
+        var floorMax = state.IsTiered ? Math.Min(limit.Max, new MemoryUse(state, state.MemoryLimits!.Value).Floor.Max) : limit.Max;
+        var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : floorMax / EvictionMarginDivisor;
         var belowLimit = limit.Max == 0 ? long.MaxValue : limit.Max + margin - others;
 
         // With tiering, values give way to the indexes, but only between entries.

@@ -39,6 +39,17 @@ internal sealed class ReaderGuard(Databases databases)
         }
     }
 
+    /// <summary>
+    /// Called when the readers of an index may have kept a document. A cold one takes new memory, and one command can change any number of
+    /// them, so it counts in full until the next <see cref="Check"/>.
+    /// </summary>
+    public void OnChanging(WithdrawnVersions versions, Item old)
+    {
+        if (versions.Table.Heap.StubOf(old) is null) return;
+        while (_claim.BytesLeft < 0 && !versions.IsEmpty) versions.ReleaseOldest();
+        if (!versions.IsEmpty) _claim.Bytes += old.MemoryBytes;
+    }
+
     private void Measure(bool isExact)
     {
         _indexes.RemoveAll(static index => !index.KeepWithdrawn());

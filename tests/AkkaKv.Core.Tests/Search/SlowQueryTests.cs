@@ -65,6 +65,20 @@ public sealed class SlowQueryTests
     }
 
     [Fact]
+    public void Query_ends_within_the_command_that_deletes_more_cold_documents_than_it_may_keep()
+    {
+        _store.Log.Disk = new ColdDisk();
+        _store.Do("SET other 1");
+        using var index = IndexSnapshot.Open(_store.Log.State, "i"u8);
+        var isReleased = false;
+        _store.Log.State.Observers.OnCommand = (_, _, _) => isReleased = index.IsReleased;
+
+        _store.Do($"DEL {string.Join(' ', Enumerable.Range(0, Documents).Select(static key => $"k{key}"))}");
+
+        Assert.True(isReleased);
+    }
+
+    [Fact]
     public void Large_document_counts_with_the_pages_that_have_changed()
     {
         var fields = Enumerable.Range(0, 100).Select(static field => $"f{field}").ToList();
