@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
