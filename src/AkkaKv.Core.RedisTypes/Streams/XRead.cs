@@ -111,7 +111,7 @@ internal sealed class XRead() : Operation(
             }
 
             if (!x.TryFind<StreamValue>(x[i], out var stream)) return;
-            if (Math.Min(options.Count, CountUnread(ref x, i + options.Streams, stream)) > 0) unread.Add(i);
+            if (CountUnread(ref x, i + options.Streams, stream) > 0) unread.Add(i);
         }
 
         if (unread.Count == 0)

@@ -1,6 +1,8 @@
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Which of the values that it names a command has in memory at once. Cold ones count against its limits (rule R38).</summary>
+/// <summary>
+/// Which values of its keys a command has in memory at once (rule R38). Charges in the log depend on it, so a change needs a feature level.
+/// </summary>
 internal enum ValueUse : byte
 {
     All,

@@ -19,7 +19,10 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>Work is counted in copied bytes. No budget allows more memory than one array holds.</summary>
     private readonly long _workMax = Math.Min(elementsMax, long.MaxValue / Limits.ElementBytes) * Limits.ElementBytes;
     private readonly long _memoryBytesMax = Math.Min(memoryBytesMax, Array.MaxLength);
-    private WorkBudget? _whole;
+
+    /// <summary>The budget that has created this one with <see cref="NewStep"/>, or null.</summary>
+    private WorkBudget? _parent;
+
     private Action? _poll;
     private long _pollAt = long.MaxValue;
     private long _work;
@@ -71,10 +74,10 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
         return !IsExhausted;
     }
 
-    /// <summary>Like <see cref="Hold"/>, for memory that is let go before the next call, so that only the most counts.</summary>
+    /// <summary>Like <see cref="Hold"/>, for memory that is let go before the next call, so that only the largest amount counts.</summary>
     public bool HoldInTurn(long bytes)
     {
-        if (_whole is not null) return _whole.HoldInTurn(bytes);
+        if (_parent is not null) return _parent.HoldInTurn(bytes);
         var added = Math.Max(0, bytes - _inTurnBytes);
         _inTurnBytes += added;
         return Hold(added);
@@ -88,7 +91,7 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     }
 
     /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
-    public WorkBudget NewStep(long elements, long memoryBytes) => new(Math.Min(ElementsLeft, elements), memoryBytes) { _whole = this };
+    public WorkBudget NewStep(long elements, long memoryBytes) => new(Math.Min(ElementsLeft, elements), memoryBytes) { _parent = this };
 
     /// <summary>Charges for the work of a step. That exhausts this budget if the step has ended for lack of what was left here.</summary>
     public bool Absorb(WorkBudget step) => Visit(step.Elements + (step.IsExhausted ? 1 : 0));
