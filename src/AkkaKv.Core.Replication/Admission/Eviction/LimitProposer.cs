@@ -29,16 +29,18 @@ internal static class LimitProposer
         var (logged, use) = (state.MemoryLimits, new MemoryUse(state, wanted));
         if (!state.Features.HasMemoryLimits || (logged is null && use.Max == 0 && wanted.Servers == ServerLimits.None)) return null;
 
-        var evictedBytes = 0L;
-        foreach (var (item, database) in evicted) evictedBytes += KeyEvictor.BytesOf(state, item, database);
+        var (evictedBytes, isForFloor) = (0L, use.Floor.Excess > use.Data.Excess);
+        foreach (var (item, database) in evicted)
+            evictedBytes += isForFloor ? KeyEvictor.FloorBytesOf(state, item, database) : KeyEvictor.BytesOf(state, item, database);
 
         // Writes may use half of what eviction frees until a lowered limit is reached.
-        var former = logged?.FormerMax ?? use.Heap.DataBytes;
+        var dataMaxDecrease = Math.Max(0, (logged?.Servers.DataMax ?? 0) - wanted.Servers.DataMax);
+        var allowedExcess = (logged?.FormerMax ?? use.Heap.DataBytes) - use.UnweightedFloorMax + dataMaxDecrease;
         var next = wanted with
         {
             FormerMax = use.Max == 0 || use.Policy == EvictionPolicy.NoEviction
                 ? use.Heap.DataBytes
-                : use.UnweightedMax + Math.Max(0, Math.Min(former - use.UnweightedMax - ((evictedBytes + 1) / 2), use.Excess)),
+                : use.UnweightedFloorMax + Math.Max(0, Math.Min(allowedExcess - ((evictedBytes + 1) / 2), use.Excess)),
         };
         return next == logged ? null : next;
     }

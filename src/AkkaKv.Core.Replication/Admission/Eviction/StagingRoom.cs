@@ -30,10 +30,10 @@ internal static class StagingRoom
     public static bool RefusesWrites(KeyValueState state, in MemoryUse use)
     {
         var evicts = use.Evicts;
-        return IsReached(use.Data) || IsReached(use.Floor);
+        return IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes);
 
-        bool IsReached(Occupancy size) =>
-            size.Bytes >= (evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : MaxForRestore(size.Max, state.DataBytes));
+        bool IsReached(Occupancy size, long dataBytes) =>
+            size.Bytes >= (evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : MaxForRestore(size.Max, dataBytes));
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>
@@ -44,9 +44,9 @@ internal static class StagingRoom
         // Below level 7, the end of a move holds its records twice, and it cannot be refused. One slot may be of any size.
         if (use.Data.IsMove && !state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
         var evicts = use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0;
-        return use.Max > 0 && (IsReached(use.Data) || IsReached(use.Floor));
+        return use.Max > 0 && (IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes));
 
-        bool IsReached(Occupancy size) => !size.IsMove ? size.Bytes >= MaxForRestore(size.Max, state.DataBytes)
+        bool IsReached(Occupancy size, long dataBytes) => !size.IsMove ? size.Bytes >= MaxForRestore(size.Max, dataBytes)
             : evicts ? size.Bytes >= size.Max && size.StagedBytes >= size.MovedBytesMax
             : size.Bytes >= MaxForMoves(size.Max);
     }

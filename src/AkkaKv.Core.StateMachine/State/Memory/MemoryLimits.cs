@@ -13,7 +13,8 @@ namespace AkkaKv.Core.State;
 /// <param name="Policy">The eviction policy of the leader's server.</param>
 /// <param name="LagBytes">How far the data of a cache may exceed its limit before writes wait for eviction.</param>
 /// <param name="FormerMax">
-/// While it is above the limit, writes wait only beyond this size. It follows a lowered limit as keys are evicted, so writes continue.
+/// What it has above <see cref="MemoryUse.UnweightedFloorMax"/> adds to the lag. It follows a lowered limit as keys are evicted, so writes
+/// continue.
 /// </param>
 /// <param name="LocalBytes">The memory that only the leader's server has measured: its derived state and unused slabs.</param>
 internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)

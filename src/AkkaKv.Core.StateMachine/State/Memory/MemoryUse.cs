@@ -61,6 +61,9 @@ internal readonly struct MemoryUse
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
     public long UnweightedMax { get; }
 
+    /// <summary>The same for the <see cref="Floor"/>, which is the size that CONFIG SET limits.</summary>
+    public long UnweightedFloorMax => _residentMax == 0 ? UnweightedMax : FloorMax;
+
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
 
@@ -72,8 +75,11 @@ internal readonly struct MemoryUse
     {
         Bytes = Bytes - _separableBytes,
         Max = FloorMax,
-        StagedBytes = _state.StagedBytes - (_state.Staging.Area?.Databases.Tiers.SeparableBytes ?? 0),
+        StagedBytes = _state.StagedBytes - StagedSeparableBytes,
     };
+
+    /// <summary>What can be cold outside the staging area; 0 without tiering.</summary>
+    public long LiveSeparableBytes => _residentMax == 0 ? 0 : _separableBytes - StagedSeparableBytes;
 
     /// <summary>With tiering, the bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
     public long FloorExcess => _residentMax == 0 ? 0 : Math.Max(-RoomInHeap, Floor.Excess - _state.SessionBytes);
@@ -102,7 +108,7 @@ internal readonly struct MemoryUse
         get
         {
             // Uploads and recorded results end without eviction, so they hold up writes only when the heap requires it.
-            var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedMax) - (Excess - _state.SessionBytes);
+            var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedFloorMax) - (Excess - _state.SessionBytes);
             return Math.Min(inCache, RoomInHeap);
         }
     }
@@ -140,6 +146,8 @@ internal readonly struct MemoryUse
             return bytes;
         }
     }
+
+    private long StagedSeparableBytes => _state.Staging.Area?.Databases.Tiers.SeparableBytes ?? 0;
 
     private long FloorMax => _residentMax - ValueShareBytes;
 

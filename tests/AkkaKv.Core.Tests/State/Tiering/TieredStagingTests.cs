@@ -57,6 +57,22 @@ public sealed class TieredStagingTests
         Assert.True(StagingRoom.IsFull(_log.State, new MemoryUse(_log.State, Tiered)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Live_values_that_can_be_cold_do_not_use_up_the_margin_of_the_floor(bool isResident)
+    {
+        const int floorMax = 12_000_000;
+        var limits = Tiered with { Servers = new(floorMax / 3 * 4, 0, 0, new HeapLimit(2 * floorMax, CommandBytes), 1L << 40) };
+        _log.Do("HSET", "live", "field", new string('v', floorMax / 16));
+        if (isResident) _log.Do("HEXPIRE", "live", "99999", "FIELDS", "1", "field");
+        Stage();
+
+        var use = new MemoryUse(_log.State, limits with { LocalBytes = floorMax - new MemoryUse(_log.State, limits).Floor.Bytes });
+
+        Assert.Equal((isResident, isResident), (StagingRoom.IsFull(_log.State, use), StagingRoom.RefusesWrites(_log.State, use)));
+    }
+
     [Fact]
     public void A_shard_with_far_more_data_than_memory_has_room_for_a_move()
     {
@@ -72,6 +88,21 @@ public sealed class TieredStagingTests
         var use = new MemoryUse(deployment[1].State, Tiered);
         Assert.True(use is { Bytes: > Keys * MemoryMax, Floor.MovedBytesMax: < MemoryMax / 4 });
         Assert.False(StagingRoom.IsFull(deployment[1].State, use));
+    }
+
+    [Fact]
+    public void A_move_ends_although_a_staged_value_is_damaged_and_the_target_lists_it_for_repair()
+    {
+        using var deployment = new TestDeployment(shards: 2);
+        var disk = deployment[1].Disk = new ColdDisk { IsBroken = true };
+        deployment.Route("SETRANGE key 1000 x");
+
+        deployment.Do<ShardMove>(0, "0-16383", 1);
+        deployment.Settle();
+
+        Assert.Contains(disk.Values.Damage.Take()!, item => deployment[1].State.Residency!.Find(item)?.Database == 0);
+        disk.IsBroken = false;
+        Assert.Equal("1001", deployment.Route("STRLEN key"));
     }
 
     private void Add(params string[] command) => Writer.Write(0, RandomCommands.Find(command)!, RandomCommands.ArgumentsOf(command));
