@@ -2,6 +2,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
 
@@ -42,6 +43,8 @@ internal abstract class DropCommand(int code, string line, string summary)
 
     protected abstract ReadOnlySpan<byte> Option { get; }
 
+    internal sealed override bool IgnoresValues(RequestArguments arguments) => true;
+
     protected abstract bool DeletesDocuments(bool hasOption);
 
     protected override string? Change(ref Execution x, WorkBudget budget)
@@ -79,7 +82,10 @@ internal abstract class DropCommand(int code, string line, string summary)
 
         // Only the addresses are kept, so that a store that is full of small documents can be emptied.
         var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Features.ChargesTemporaryMemory);
-        foreach (var item in index?.Content is { } content ? Find(table, content, budget) : StagedIndexes.Find(table, definition, budget))
+        var items = index?.Content is { } content
+            ? Find(table, content, budget)
+            : StagedIndexes.Find(table, definition, budget, x.Log.Loads);
+        foreach (var item in items)
         {
             documents.Add(item.Location.Address);
             if (isLegacy) budget.Allocate(HeapSize.OfBytes(item.Key.Length));

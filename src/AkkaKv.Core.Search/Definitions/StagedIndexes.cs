@@ -20,11 +20,12 @@ internal static class StagedIndexes
     }
 
     /// <summary>Returns the documents that an index on a staged table would hold. The cost ignores their order.</summary>
-    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget, LoadBudget loads)
     {
         var values = new DocumentValues();
         foreach (var item in CandidatesIn(table, definition, budget))
         {
+            budget.Visit(loads.ElementsToRead(item));
             var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
 
             // A read that is cut short has done more work than is left, even after rounding.

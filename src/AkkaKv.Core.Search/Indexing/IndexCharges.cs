@@ -44,7 +44,7 @@ internal sealed class IndexCharges(Databases databases)
     public IndexDebt Debt => IndexDebt.Of(_debt.Find());
 
     /// <summary>The writes of large documents since the entry's last query.</summary>
-    public LargeDocumentWrites LargeWrites { get; } = new();
+    public LargeDocumentWrites LargeWrites { get; } = new(databases.Loads);
 
     /// <summary>The work per entry that no query is charged for. It covers replacing as much text as a batch of requests holds.</summary>
     public long Allowance => databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
@@ -100,6 +100,7 @@ internal sealed class IndexCharges(Databases databases)
         }
 
         if (count == 0) return;
+        databases.Loads.CountUnnamed(old ?? item);
         _queueingCost += QueueCost * (long)Math.Max(0, count - UnchargedIndexes);
 
         // Only the last version is indexed, so a repeated write of a key adds only its growth. Equal versions show that this entry has

@@ -71,21 +71,21 @@ internal sealed class KeyScan
             _table.PartitionAt(_nextPartition++)?.CopyTo(_items, ItemAccess.View);
             work -= 1 + (KeyCost * _items.Count);
             foreach (var item in _items)
-                if (PrefixRouter.IsDocument(item)) Distribute(item);
+                if (PrefixRouter.IsDocument(item)) Distribute(item, ref work);
             _items.Clear();
         }
 
         if (IsAtEnd) WakeAll();
     }
 
-    private void Distribute(Item item)
+    private void Distribute(Item item, ref long work)
     {
         CollectionItem? document = null;
         foreach (var index in ((PrefixRouter)_table.Observer!).IndexesOf(item.Key))
         {
             if (index.Scan != this || index.Definition.KeyType != item.Type) continue;
             if (!index.Building!.HasDocuments) _busy.Push(index);
-            index.Building.Add(document ??= (CollectionItem)item.Pin(), isCopy: item is not CollectionItem);
+            index.Building.Add(document ??= LiveIndex.Pin(item, ref work), isCopy: item is not CollectionItem);
         }
     }
 

@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Search;
 /// says little, because most of it may be unindexed or unchanged. A write only keeps the version before it. The versions are compared when
 /// an estimate is needed: once for any number of writes, and not at all in most entries.
 /// </summary>
-internal sealed class LargeDocumentWrites
+internal sealed class LargeDocumentWrites(LoadBudget loads)
 {
     /// <summary>Comparing stops after this work in elements, or a quarter of it in one version. It covers 16 MB of text.</summary>
     private const long ComparingWorkMax = Limits.CommandElementsMax;
@@ -61,6 +61,7 @@ internal sealed class LargeDocumentWrites
     /// <param name="isLarge">True in a large command (rule R27).</param>
     public long Measure(LogIndex entry, bool isLarge)
     {
+        if (loads.IsOverdrawn) return WorstWeight;
         var weight = 0L;
         var work = 0L;
         var workMax = ComparingWorkMax * (isLarge ? LargeFactor : 1);

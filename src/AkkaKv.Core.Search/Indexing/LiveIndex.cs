@@ -179,6 +179,13 @@ internal sealed class LiveIndex
     public static CollectionItem Pin(KeyTable table, Item document) =>
         (CollectionItem)table.Heap.Read(document.Location.Address, document.Hash)!.Pin();
 
+    /// <summary>Pins a document for indexing, and subtracts the work of loading it if it is cold.</summary>
+    public static CollectionItem Pin(Item document, ref long work)
+    {
+        if (document is ColdItem) work -= ValueLoad.WorkOf(document) / Limits.ElementWorkBytes;
+        return (CollectionItem)document.Pin();
+    }
+
     /// <summary>Estimates the memory that the index has for one of its documents.</summary>
     public long BytesOf(Item document) => HasPassed(document.Hash) ? ShareOf(IndexContent.SizeOf(document)) : 0;
 
@@ -326,8 +333,8 @@ internal sealed class LiveIndex
     private void BeginNext(ref long work)
     {
         var key = _queue!.Dequeue(out var queued);
-        var (previous, item) = (queued.Previous, Table.Find(key, queued.Previous?.Hash ?? Table.Hash(key), ItemAccess.View));
-        var current = item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null;
+        var (previous, item) = (queued.Previous, Table.FindStored(key, queued.Previous?.Hash ?? Table.Hash(key)));
+        var current = item?.Type == Definition.KeyType ? Pin(item, ref work) : null;
         var growth = IndexContent.SizeOf(current) - IndexContent.SizeOf(previous);
         _queuedGrowth -= growth;
         if (_queue.Count == 0)

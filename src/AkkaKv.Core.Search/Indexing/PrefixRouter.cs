@@ -59,8 +59,6 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
 
     public bool ReadsValueOf(Item item) => IsDocument(item) && IndexesOf(item.Key).Count > 0;
 
-    public bool KeepsValueOf(Item item) => IsDocument(item) && WeightOf(item).Indexes > 0;
-
     public void OnEditing(CollectionItem item)
     {
         if (ReadsValueOf(item)) maintainer.Charges.LargeWrites.Preserve(table, item);
@@ -70,8 +68,6 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
     {
         if (!IsDocument(old) && !IsDocument(item)) return;
         var indexes = IndexesOf((item ?? old)!.Key);
-        if (indexes.Count > 0 && IsDocument(old)) old = ColdItem.Loaded(old);
-        if (indexes.Count > 0 && IsDocument(item)) item = ColdItem.Loaded(item);
         foreach (var index in indexes)
         {
             var type = index.Definition.KeyType;

@@ -85,7 +85,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         }
     } = MemoryAllowance.Unlimited;
 
-    public LoadBudget Loads { get => field ??= new(); private init; }
+    public LoadBudget Loads { get; private init; } = databases.Loads;
 
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }

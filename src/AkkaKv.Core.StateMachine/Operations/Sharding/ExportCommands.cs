@@ -133,10 +133,12 @@ internal sealed class ShardPurge() : ShardOperation(
         if (databases.Find((int)database) is { } keyspace && keyspace.Table.CountIn(shard.Leftover) > 0)
         {
             next = partition;
+
+            // The order of the keys within a partition differs between replicas, so the command stops only between partitions.
             do
             {
                 items.Clear();
-                next = keyspace.Table.Scan(next, (int)Math.Min(keysLeft, VisitsMax - visits), timestamp: 0, items);
+                next = keyspace.Table.Scan(next, count: 1, timestamp: 0, items);
                 visits += items.Count;
                 foreach (var item in items)
                 {
@@ -145,7 +147,7 @@ internal sealed class ShardPurge() : ShardOperation(
                     keysLeft--;
                 }
             }
-            while (next != 0 && keysLeft > 0 && visits < VisitsMax);
+            while (next != 0 && keysLeft > 0 && visits < VisitsMax && !x.Log.Loads.IsUsedUp);
         }
 
         x.Budget.ChargeElements(visits + shard.Leftover.Count);

@@ -69,6 +69,9 @@ internal sealed class Databases
 
     public UndoLog UndoLog { get; }
 
+    /// <summary>Commands in a staging area use the budget of the live databases.</summary>
+    public LoadBudget Loads { get; } = new();
+
     public WriteObservers Observers { get; }
 
     /// <summary>What is derived from database 0. In a staging area it stays empty.</summary>

@@ -6,15 +6,13 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal interface ITableObserver
 {
-    /// <summary>Returns true if any change of an item makes the observer read its value.</summary>
+    /// <summary>Returns true if a change of an item may make the observer read its value.</summary>
     bool ReadsValueOf(Item item);
-
-    /// <summary>Returns true if the observer may keep the old value after a change. The result is the same on all replicas.</summary>
-    bool KeepsValueOf(Item item);
 
     /// <summary>Called before a collection that is no record may be changed in place. Pinning it prevents that.</summary>
     void OnEditing(CollectionItem item);
 
+    /// <summary>Called before a key changes. Either item may be cold.</summary>
     /// <param name="old">The current item; null for a new key. Its elements may have been changed already, but not its record.</param>
     /// <param name="item">The next item; null if the key is removed.</param>
     void OnChanging(Item? old, Item? item);

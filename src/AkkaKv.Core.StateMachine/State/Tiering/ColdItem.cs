@@ -46,9 +46,6 @@ internal sealed class ColdItem(byte[] key, ulong hash, ItemOutline outline, Valu
 
     internal override byte[] KeyArray => key;
 
-    /// <summary>Returns any item with its value.</summary>
-    public static Item? Loaded(Item? item) => (item as ColdItem)?.Load() ?? item;
-
     /// <summary>Returns the item as a lookup would if it were resident. The table does not change.</summary>
     public Item Load(ItemAccess access = ItemAccess.View) => With(address.File.Store.Load(this), access);
 

@@ -22,6 +22,11 @@ internal sealed class LoadBudget
     /// <summary>The memory of the values that the entry's commands have named and may have changed.</summary>
     private long _changedBytes;
 
+    /// <summary>The memory of the values in <see cref="CountUnnamed"/>.</summary>
+    private long _unnamedBytes;
+
+    private LogIndex _entry;
+
     /// <summary>The part of the data's share that the derived state leaves to the keys.</summary>
     private long _filledBytes;
 
@@ -29,11 +34,14 @@ internal sealed class LoadBudget
     public bool IsLimited => _bytesMax != long.MaxValue;
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
-    public bool IsUsedUp => _changedBytes >= _bytesMax;
+    public bool IsUsedUp => _changedBytes + _unnamedBytes >= _bytesMax;
 
-    public void BeginEntry(MemoryLimits? limits)
+    /// <summary>True if a command has deleted or moved in more documents than it could load, so that no estimate may read them.</summary>
+    public bool IsOverdrawn => (_unnamedBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
+
+    public void BeginEntry(LogIndex entry, MemoryLimits? limits)
     {
-        (_bytesMax, _changedBytes) = (long.MaxValue, 0);
+        (_entry, _bytesMax, _changedBytes, _unnamedBytes) = (entry, long.MaxValue, 0, 0);
         if (limits is { Servers: { IsTiered: true, Heap: var heap }, LocalBytes: var local })
             (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
     }
@@ -52,7 +60,7 @@ internal sealed class LoadBudget
 
     /// <summary>Called before a command reads a key that is no argument. Returns the work, which has been charged.</summary>
     public long UseUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key) =>
-        AppliesTo(x.Keyspace.Table) && Find(x, key) is { } item && MayBeCold(x, item) ? Use(ref x, item) : 0;
+        AppliesTo(x.Keyspace.Table) && Find(x, key) is { } item && MayBeCold(item) ? Use(ref x, item) : 0;
 
     /// <summary>Runs a command if its values fit. Any single value does.</summary>
     public void Run(Operation operation, ref Execution x)
@@ -60,19 +68,24 @@ internal sealed class LoadBudget
         var (databases, writes) = (x.Log.Databases, x.Log.Databases.Observers.Writes);
         var named = operation.Is(CommandFlags.Script | CommandFlags.Composed) ? default : UseNamed(operation, ref x);
         if (!IsLimited || TryAdmit(operation.ValueUse, named, ref x.Budget)) operation.Run(ref x);
-        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases, named.ObservedBytes);
+        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases);
         _uncounted.Clear();
     }
 
-    /// <summary>Called before a staged value is changed without a command.</summary>
-    public void CountPatch(scoped in Execution x, Item? item) =>
-        _changedBytes += item is not null && MayBeCold(x, item) ? item.MemoryBytes : 0;
+    /// <summary>Counts a value that may be loaded and kept although no command reads it: for an index, or for a patch.</summary>
+    public void CountUnnamed(Item? item)
+    {
+        if (IsLimited && item is not null && MayBeCold(item)) _unnamedBytes += item.MemoryBytes;
+    }
+
+    /// <summary>Returns what a pass over all keys must charge for reading a value, in elements.</summary>
+    public long ElementsToRead(Item item) => IsLimited && MayBeCold(item) ? ValueLoad.WorkOf(item) / Limits.ElementWorkBytes : 0;
 
     private static Item? Find(scoped in Execution x, scoped ReadOnlySpan<byte> key) =>
         x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key));
 
     /// <summary>What this entry has written is resident.</summary>
-    private static bool MayBeCold(scoped in Execution x, Item item) => item.Version != x.Index && DataFileFormat.IsSeparate(item);
+    private bool MayBeCold(Item item) => item.Version != _entry && DataFileFormat.IsSeparate(item);
 
     /// <summary>Values that are used in turn and do not stay loaded cost work instead of memory.</summary>
     private bool TryAdmit(ValueUse use, Totals named, ref CommandBudget budget)
@@ -85,14 +98,12 @@ internal sealed class LoadBudget
 
     private Totals UseNamed(Operation operation, ref Execution x)
     {
-        var (table, readsValues, totals) = (x.Keyspace.Table, !operation.IgnoresValues(x.Arguments), default(Totals));
-        if (!readsValues && table.Observer is null) return default;
+        if (operation.IgnoresValues(x.Arguments)) return default;
+        var (table, totals) = (x.Keyspace.Table, default(Totals));
         foreach (var key in operation.Keys.In(x.Arguments))
         {
             if (Find(x, key) is not { } item) continue;
-            var mayBeCold = MayBeCold(x, item);
-            if (mayBeCold && table.Observer?.KeepsValueOf(item) == true) totals.ObservedBytes += item.MemoryBytes;
-            if (mayBeCold && readsValues)
+            if (MayBeCold(item))
             {
                 totals.Work += ValueLoad.WorkOf(item) - Use(ref x, item);
                 totals.Bytes += item.MemoryBytes;
@@ -114,9 +125,8 @@ internal sealed class LoadBudget
         return work;
     }
 
-    private void CountChanges(Databases databases, long observedBytes)
+    private void CountChanges(Databases databases)
     {
-        _changedBytes += observedBytes;
         foreach (var (value, bytes, isObject) in _uncounted)
         {
             if (!_recent.TryCount(value)) continue;
@@ -128,6 +138,5 @@ internal sealed class LoadBudget
     /// <summary>The values that one command names.</summary>
     /// <param name="Bytes">The memory of those that it reads.</param>
     /// <param name="Work">The work of loading them, without what has been charged.</param>
-    /// <param name="ObservedBytes">The memory of those that an index would keep.</param>
-    private record struct Totals(long Bytes, long Work, long ObservedBytes);
+    private record struct Totals(long Bytes, long Work);
 }

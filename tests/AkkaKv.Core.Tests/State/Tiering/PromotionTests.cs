@@ -46,7 +46,8 @@ public sealed class PromotionTests
         for (var key = first; key < first + count; key++)
         {
             state.SetTime(_now += TimeSpan.FromSeconds(1));
-            var item = ColdItem.Loaded(state.Peek(TestLog.Bytes($"key{key}"), 0, ItemAccess.View))!;
+            var item = state.Peek(TestLog.Bytes($"key{key}"), 0, ItemAccess.View)!;
+            if (item is ColdItem cold) item = cold.Load();
             state.TableOf(0)!.Heap.SetUsage(item.Location.Address, Usage.New(state.UsageClock));
             for (var steps = 0; state.Residency!.Step(MemoryBytes); steps++) Assert.InRange(steps, 0, Keys);
         }

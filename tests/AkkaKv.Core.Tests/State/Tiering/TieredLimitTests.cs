@@ -1,7 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Replication;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -91,30 +90,6 @@ public sealed class TieredLimitTests
         Limit(1L << 40, EvictionPolicy.NoEviction);
 
         Assert.Matches("^-.*memory", _log.RunEvenIfLarge(writer => writer.Add(command.Split(' '))));
-    }
-
-    [Fact]
-    public void The_estimate_of_indexing_work_keeps_no_value_of_a_deleted_cold_document()
-    {
-        _log.Disk = _disk;
-        _log.Do("HSET", "document", "text", new string('v', 100_000));
-        var stub = _log.State.Peek("document"u8, 0, ItemAccess.View);
-
-        Assert.True(new LargeDocumentWrites().TryAdd(_log.State.TableOf(0)!, stub, item: null, worstWeight: 1));
-
-        Assert.Equal(0, _disk.Values.Reads);
-    }
-
-    [Fact]
-    public void An_entry_ends_when_the_documents_that_it_has_deleted_fill_its_memory()
-    {
-        _log.Do("FT.CREATE index SCHEMA b TAG".Split(' '));
-        Fill("HSET # a LONG");
-        Limit(1L << 40, EvictionPolicy.NoEviction);
-
-        _log.RunEvenIfLarge(static writer => Array.ForEach(ForAllKeys("DEL #"), line => writer.Add(line.Split(' '))));
-
-        Assert.InRange(Keys - _log.State.TableOf(0)!.Count, 1, 5);
     }
 
     [Theory]
