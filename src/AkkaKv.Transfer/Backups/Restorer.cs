@@ -19,7 +19,7 @@ namespace AkkaKv.Transfer;
 internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool replacesData, bool restoresUsers, TextWriter output)
 {
     public const string MemoryAdvice =
-        "Raise max-memory, or restore into an empty cluster; to empty this one, take a backup and run FLUSHALL.";
+        "Raise that limit, or restore into an empty cluster; to empty this one, take a backup and run FLUSHALL.";
 
     /// <summary>The memory of the backup's keys in each slot.</summary>
     private readonly long[] _slotBytes = new long[HashSlot.Count];
@@ -115,7 +115,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
             ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but {setting} is {TextFormat.Bytes(max)}. "
                 + $"{StagingClient.Unchanged} Raise {setting}."
             : $"The backup needs {TextFormat.Bytes(needed)}{where} beside the {TextFormat.Bytes(used)} in use, but {setting} is "
-                + $"{TextFormat.Bytes(max)}. {StagingClient.Unchanged} {MemoryAdvice.Replace("max-memory", setting)}");
+                + $"{TextFormat.Bytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
     }
 
     private void AwaitTimeOf(BackupContent backup, DeploymentMap map)

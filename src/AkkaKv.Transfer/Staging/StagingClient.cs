@@ -194,7 +194,8 @@ internal sealed class StagingClient : IDisposable
             $"A server runs an earlier release. {Unchanged} Upgrade all servers first, or use the program of their release.",
         ["ERR", "no", "such", "staging", ..] =>
             $"The servers have dropped the staged data after a timeout, for another restore or import, or at an upgrade. {Unchanged}",
-        ["OOM", ..] => $"The old and the new data do not fit into max-memory together. {Unchanged} {Restorer.MemoryAdvice}",
+        ["OOM", ..] =>
+            $"The old and the new data together exceed max-memory or, with tiering, max-data. {Unchanged} {Restorer.MemoryAdvice}",
         _ => $"{error.TrimEnd('.')}. {Unchanged}",
     };
 
