@@ -14,8 +14,8 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     private readonly int _source = context.Shard.Id;
     private long _number;
 
-    /// <summary>True once the target has ignored a chunk that overtook another.</summary>
-    private bool _isReordered;
+    /// <summary>True once the target has ignored a chunk that overtook another, or has ended one early.</summary>
+    private bool _sendsSingleChunks;
 
     /// <summary>The integer reply to the last call; the highest, if there were several.</summary>
     private long _result;
@@ -122,13 +122,13 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         while (copy.HasUnsentKeys && context.Now < _freezeEnd)
         {
             if (copy.AbandonedBecause is { } reason) yield return Fail($"a move to shard {target} was given up: {reason}");
-            var window = _isReordered ? limits.ChunkBytes : limits.WindowBytes(Rate, context.Inputs.State.DataBytes);
+            var window = _sendsSingleChunks ? limits.ChunkBytes : limits.WindowBytes(Rate, context.Inputs.State.DataBytes);
             copy.Fill(window);
             var (start, bytes) = (context.Now, Math.Min(copy.Unsent.Length, window));
             foreach (var wait in Call(target, AppendsOf(copy.Offset, copy.Unsent[..bytes]))) yield return wait;
 
-            // Chunks that are sent in vain count against the rate, so a link that reorders them gets one at a time.
-            _isReordered |= _result < copy.Offset + bytes;
+            // Chunks that are sent in vain count against the rate, and both causes tend to recur within a move.
+            _sendsSingleChunks |= _result < copy.Offset + bytes;
             if (!copy.TryAdvanceTo(_result)) yield return Fail();
             yield return new Suspension(_freezeEnd == Instant.Never ? start + TimeFor(bytes) : start);
         }
