@@ -77,15 +77,12 @@ internal abstract class DropCommand(int code, string line, string summary)
     {
         using var index = x.Log.IsStaged ? null : OpenInLog(ref x, name, budget);
         var table = x.Log.Databases.First.Table;
-        var countMax = index?.Content?.Documents.Count ?? StagedIndexes.CountCandidates(table, definition, budget);
+        var countMax = index?.Content?.Documents.Count ?? StagedIndexes.CountCandidates(table, definition, budget, x.Log.Loads);
         if (budget.IsExhausted || !x.Budget.TryHold(sizeof(long) * countMax)) return;
 
         // Only the addresses are kept, so that a store that is full of small documents can be emptied.
         var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Features.ChargesTemporaryMemory);
-        var items = index?.Content is { } content
-            ? Find(table, content, budget)
-            : StagedIndexes.Find(table, definition, budget, x.Log.Loads);
-        foreach (var item in items)
+        foreach (var item in index?.Content is { } content ? Find(table, content, budget) : StagedIndexes.Find(table, definition, budget))
         {
             documents.Add(item.Location.Address);
             if (isLegacy) budget.Allocate(HeapSize.OfBytes(item.Key.Length));

@@ -12,20 +12,19 @@ internal static class StagedIndexes
     /// <summary>The cost of looking at one key for its prefix, in elements.</summary>
     private const int KeyCost = 16;
 
-    /// <summary>Returns the most documents that <see cref="Find"/> can return, and charges for looking at all keys.</summary>
-    public static long CountCandidates(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    /// <summary>Returns the most documents that <see cref="Find"/> can return, and charges for finding and loading them.</summary>
+    public static long CountCandidates(KeyTable table, IndexDefinition definition, WorkBudget budget, LoadBudget loads)
     {
         budget.Visit(KeyTable.PartitionCount + (table.Count * (long)(KeyCost + definition.Prefixes.Count)));
-        return CandidatesIn(table, definition, budget).LongCount();
+        return CandidatesIn(table, definition, budget).LongCount(item => budget.Visit(loads.ElementsToRead(item)));
     }
 
     /// <summary>Returns the documents that an index on a staged table would hold. The cost ignores their order.</summary>
-    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget, LoadBudget loads)
+    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget)
     {
         var values = new DocumentValues();
         foreach (var item in CandidatesIn(table, definition, budget))
         {
-            budget.Visit(loads.ElementsToRead(item));
             var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
 
             // A read that is cut short has done more work than is left, even after rounding.

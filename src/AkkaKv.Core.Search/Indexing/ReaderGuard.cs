@@ -56,7 +56,7 @@ internal sealed class ReaderGuard(Databases databases)
         var (bytes, hasOldTable) = (0L, false);
         foreach (var index in _indexes)
         {
-            index.Withdrawn!.Measure(index.Content, isExact);
+            index.Withdrawn!.Measure(index.Content, isExact, isTiered: databases.Loads.IsLimited);
             (bytes, hasOldTable) = (bytes + index.Withdrawn.Bytes, hasOldTable || index.IsDropped);
         }
 

@@ -79,7 +79,8 @@ internal sealed class WithdrawnVersions(KeyTable table)
     /// <summary>Brings <see cref="Bytes"/> up to date. Must not be called in the middle of a write.</summary>
     /// <param name="current">The writer's version of the index.</param>
     /// <param name="isExact">False to leave out the comparisons that can change little.</param>
-    public void Measure(IndexContent current, bool isExact)
+    /// <param name="isTiered">True if a document's successor may become cold, and then shares nothing with it.</param>
+    public void Measure(IndexContent current, bool isExact, bool isTiered)
     {
         for (var i = 0; i < _versions.Count; i++)
         {
@@ -91,6 +92,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
         {
             var document = stale.Document;
             var successor = table.FindStored(document.Key, document.Hash) as CollectionItem;
+            if (isTiered && successor is not null && DataFileFormat.IsSeparate(successor)) successor = null;
             var unshared = TreeDiff.UnsharedBytes(document.Elements, successor?.Elements ?? default) + (document.Index?.MemoryBytes ?? 0);
             if (stale.Holders > 0) SetBytes(stale, Math.Min(KeyQueue.BytesOf(document), KeyQueue.PlaceBytes + unshared));
             stale.IsStale = false;

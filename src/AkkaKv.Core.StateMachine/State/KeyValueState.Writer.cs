@@ -220,7 +220,8 @@ public sealed partial class KeyValueState
         Staging.Area?.Databases.TrimScripts(commandBytes);
         try
         {
-            Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo && Derived.DamagedValue is null);
+            var mayReadValues = Derived.DamagedValue is null && (isOffThread || !HasColdValues);
+            Derived.EndEntry(mayBuild: entry.Index > ReplayedUpTo && mayReadValues);
         }
         catch (ColdValueException failure)
         {

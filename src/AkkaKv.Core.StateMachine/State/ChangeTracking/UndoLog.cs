@@ -47,6 +47,8 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
 
+    public bool IsRollingBack => _depth > 0 && !IsRecording;
+
     /// <summary>
     /// The memory that the open scopes have added, the same on all replicas. Everything that they have replaced is kept for the rollback,
     /// so each new item counts, except for what it shares with a kept one. Below level 7 a replaced collection counts as freed.

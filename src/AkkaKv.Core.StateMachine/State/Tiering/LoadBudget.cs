@@ -19,10 +19,10 @@ internal sealed class LoadBudget
 
     private long _bytesMax = long.MaxValue;
 
-    /// <summary>The memory of the values that the entry's commands have named and may have changed.</summary>
+    /// <summary>The memory of the values that the entry may have loaded and changed.</summary>
     private long _changedBytes;
 
-    /// <summary>The memory of the values in <see cref="CountUnnamed"/>.</summary>
+    /// <summary>The memory of the values in <see cref="CountUnnamed"/>, once each.</summary>
     private long _unnamedBytes;
 
     private LogIndex _entry;
@@ -34,7 +34,7 @@ internal sealed class LoadBudget
     public bool IsLimited => _bytesMax != long.MaxValue;
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
-    public bool IsUsedUp => _changedBytes + _unnamedBytes >= _bytesMax;
+    public bool IsUsedUp => _changedBytes >= _bytesMax;
 
     /// <summary>True if a command has deleted or moved in more documents than it could load, so that no estimate may read them.</summary>
     public bool IsOverdrawn => (_unnamedBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
@@ -73,9 +73,12 @@ internal sealed class LoadBudget
     }
 
     /// <summary>Counts a value that may be loaded and kept although no command reads it: for an index, or for a patch.</summary>
-    public void CountUnnamed(Item? item)
+    /// <param name="holders">How many may each keep a copy.</param>
+    public void CountUnnamed(Item? item, int holders)
     {
-        if (IsLimited && item is not null && MayBeCold(item)) _unnamedBytes += item.MemoryBytes;
+        if (!IsLimited || item is null || !MayBeCold(item)) return;
+        _changedBytes += holders * item.MemoryBytes;
+        _unnamedBytes += item.MemoryBytes;
     }
 
     /// <summary>Returns what a pass over all keys must charge for reading a value, in elements.</summary>

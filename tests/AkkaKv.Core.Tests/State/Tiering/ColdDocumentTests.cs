@@ -11,7 +11,6 @@ namespace AkkaKv.Core.Tests.State;
 public sealed class ColdDocumentTests
 {
     private const int MemoryMax = 4_000_000, CommandBytes = 1_000_000, Count = 100;
-    private const string Create = "FT.CREATE index SCHEMA tag TAG";
 
     private static readonly MemoryLimits Tiered =
         new(new ServerLimits(MemoryMax, 0, 0, new HeapLimit(MemoryMax, CommandBytes), 1L << 40), EvictionPolicy.NoEviction, 0, 0, 0);
@@ -54,7 +53,7 @@ public sealed class ColdDocumentTests
     }
 
     [Theory]
-    [InlineData("FT.DROPINDEX|index|DD", 0)]
+    [InlineData("FT.DROPINDEX|index0|DD", 0)]
     [InlineData("EVAL|for i = 0, 99 do redis.call('DEL', '{a}' .. i) end|0", 12)]
     public void A_mass_deletion_reads_no_more_documents_than_the_index_can_keep(string command, int readsMax)
     {
@@ -68,13 +67,58 @@ public sealed class ColdDocumentTests
     }
 
     [Fact]
+    public void A_document_counts_for_each_of_its_indexes()
+    {
+        Fill(indexes: 3);
+
+        _log.Run(static writer => Array.ForEach(Keys, key => writer.Add("DEL", key)));
+
+        Assert.Equal(Count - 1, Documents);
+    }
+
+    [Fact]
+    public void An_entry_on_the_replicas_thread_does_not_build_the_index_that_it_has_discarded()
+    {
+        Fill(indexes: 3);
+        (_log.State.Indexes.Room, _log.State.Indexes.Workspace.BytesMax) = (new IndexRoom(CommandBytes, CommandBytes), CommandBytes);
+
+        Assert.Equal("5", _log.Do(["DEL", .. Keys[..5]]));
+
+        Assert.False(_log.State.Indexes.IsBuilt);
+        Assert.Equal(0, _disk.BlockingReads);
+    }
+
+    [Fact]
+    public void Deletions_that_are_rolled_back_leave_no_debt()
+    {
+        Fill();
+
+        Assert.Equal(TestLog.TooLarge, _log.Do(["EVAL", "redis.call('DEL', unpack(KEYS)) while true do end", "60", .. Keys[..60]]));
+
+        Assert.Equal(0, _log.State.Indexes.Debt.Owed);
+    }
+
+    [Fact]
+    public void A_query_pays_for_all_of_an_old_document_whose_successor_can_become_cold()
+    {
+        Fill();
+        var heap = new HeapTable();
+        _log.State.Indexes.Readers.CountIn(heap);
+        using var query = IndexSnapshot.Open(_log.State, "index0"u8);
+
+        _log.Do("HSET", Keys[0], "tag", "y");
+
+        Assert.InRange(heap.UsedOf(HeapShare.OldVersions), Text.Length, 2 * Text.Length);
+    }
+
+    [Fact]
     public void Dropping_an_unbuilt_index_pays_for_reading_its_documents()
     {
         Fill();
         _log.Do("FT.CREATE unbuilt SCHEMA tag TAG".Split(' '));
 
         Assert.Equal(TestLog.TooLarge, _log.Do("FT.DROPINDEX", "unbuilt", "DD"));
-        Assert.Equal(Count, Documents);
+        Assert.Equal((Count, 0), (Documents, _disk.Values.Reads));
         Assert.Equal("OK", _log.RunEvenIfLarge(static writer => writer.Add("FT.DROPINDEX", "unbuilt", "DD"), workBytes: 1 << 28));
         Assert.Equal(0, Documents);
     }
@@ -108,9 +152,9 @@ public sealed class ColdDocumentTests
         Assert.Equal(Count, deployment[1].State.Count);
     }
 
-    private void Fill()
+    private void Fill(int indexes = 1)
     {
-        Assert.Equal("OK", _log.Do(Create.Split(' ')));
+        for (var index = 0; index < indexes; index++) Assert.Equal("OK", _log.Do("FT.CREATE", $"index{index}", "SCHEMA", "tag", "TAG"));
         foreach (var key in Keys) _log.Do("HSET", key, "text", Text, "tag", "x");
         _log.Disk = _disk;
         _log.RunInternal(static writer => SetMemoryLimits.Write(writer, Tiered));
