@@ -129,6 +129,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             await CloseStorageAsync();
         }
 
+        /// <summary>Stops the actors without leaving the cluster, which would time out when all servers stop together.</summary>
         public async Task EndAsync()
         {
             if (_system is not null)
@@ -212,6 +213,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             return ConfigurationFactory.ParseString(
                 $$"""
                 akka.loglevel = WARNING
+                akka.coordinated-shutdown.run-by-actor-system-terminate = off
                 akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Address.Port}} }
                 akka.cluster.roles = [{{SingletonPlacement.InOwnCluster.Role}}]
                 akka.cluster.seed-nodes = [{{seeds}}]

@@ -33,7 +33,7 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     }
 
     [Fact]
-    public void Replica_replies_loading_before_recovery_completes()
+    public async Task Replica_replies_loading_before_recovery_completes()
     {
         using var gate = new ManualResetEventSlim();
         var options = _servers.All[0].Options(_servers.All[0].Id, files => new GatedFiles(files, FileNames.Lock, gate));
@@ -46,15 +46,15 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
         Assert.False(options.View.Status.Ready);
 
         gate.Set();
-        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
+        await Wait.UntilAsync(() => options.View.DiskCounters is not null);
     }
 
     [Fact]
-    public void Replica_replies_loading_after_it_has_stopped()
+    public async Task Replica_replies_loading_after_it_has_stopped()
     {
         var options = _servers.All[0].Options();
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
+        await Wait.UntilAsync(() => options.View.DiskCounters is not null);
 
         replica.Tell(KeyValueActor.Stop.Instance);
         ExpectMsg<KeyValueActor.Stop.Done>(Wait.Timeout);
@@ -71,7 +71,7 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     {
         var options = _servers.All[0].Options();
         var first = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
+        await Wait.UntilAsync(() => options.View.DiskCounters is not null);
         Watch(first);
         Sys.Stop(first);
         ExpectTerminated(first, Wait.Timeout);

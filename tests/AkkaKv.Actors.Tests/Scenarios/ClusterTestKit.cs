@@ -70,7 +70,7 @@ public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.
     private protected Task RestartAsync(Server server)
     {
         server.Start();
-        return AwaitConditionAsync(() => Task.FromResult(server.View.Status.Ready), Wait.Timeout);
+        return Wait.UntilAsync(() => server.View.Status.Ready);
     }
 
     /// <summary>Starts a <see cref="TcpGatewayActor"/> on a free loopback port, and returns its endpoint.</summary>
