@@ -173,7 +173,10 @@ internal sealed class RawClient : IDisposable
     public void Expect(string wire)
     {
         while (Unread.Length < wire.Length)
-            Assert.True(Receive(), $"The server closed the connection after {Encoding.Latin1.GetString(Unread)}");
+        {
+            if (!Receive())
+                Assert.Fail($"The server closed the connection after {Encoding.Latin1.GetString(Unread)}");
+        }
 
         // xUnit compares strings one character at a time, so it only describes a difference.
         if (Encoding.Latin1.GetString(Unread[..wire.Length]) is var received && received != wire)

@@ -32,8 +32,8 @@ internal sealed class ServerBackup
         for (var chunk = client.Request("BACKUP", "NEXT", number); !chunk.IsNull; chunk = client.Request("BACKUP", "NEXT", number))
         {
             if (chunk.IsError && chunk.Text.StartsWith("OOM", StringComparison.Ordinal)) return null;
-            Assert.False(chunk.IsError, chunk.Text);
-            chunks.Add(chunk.Bytes.ToArray());
+            if (chunk.IsError) Assert.Fail(chunk.Text);
+            chunks.Add(chunk.Bytes);
         }
 
         return new ServerBackup(chunks);

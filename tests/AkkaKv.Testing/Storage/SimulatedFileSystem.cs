@@ -342,8 +342,10 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     private void CheckCapacity(SimulatedFile file, long length)
     {
+        if (length <= file.Length || CapacityBytes == long.MaxValue) return;
+
         var others = _names.Values.Distinct().Where(other => other != file).Sum(static other => other.Length);
-        if (length > file.Length && others + length > CapacityBytes)
+        if (others + length > CapacityBytes)
             throw new StorageFailureException("pwrite", Root, NoSpace);
     }
 
