@@ -6,15 +6,15 @@ namespace AkkaKv.Simulation;
 public sealed class SeedTests
 {
     /// <summary>Beyond this seed, only the long run has schedules without an upgrade. Few upgrades get as far as the new command.</summary>
-    private const ulong LastUsualSeed = 60;
+    private const ulong LastUsualSeed = 30;
 
     private const int TransfersOfSchedule = 4;
-    private const int ScheduleCountOfScripts = 140;
     private const int ScriptersOfSchedule = 3;
 
     private static readonly int ScheduleCount = LongRun.Count(730, 1_400);
-    private static readonly int ScheduleCountOfFive = LongRun.Count(20, 200);
+    private static readonly int ScheduleCountOfFive = LongRun.Count(10, 200);
     private static readonly int ScheduleCountOfReuse = LongRun.Count(16, 200);
+    private static readonly int ScheduleCountOfScripts = LongRun.Count(70, 140);
     private static readonly int ScheduleCountOfTransfers = LongRun.Count(16, 200);
     private static readonly int ScheduleCountOfWatchers = LongRun.Count(16, 40);
 

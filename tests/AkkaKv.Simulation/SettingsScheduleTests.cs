@@ -9,7 +9,7 @@ public sealed class SettingsScheduleTests
     public void Replicas_agree_on_settings_and_evictions_in_every_schedule()
     {
         var (changes, evicted, snapshots, waits) = (0, 0L, 0, 0);
-        for (var seed = 950_001UL; seed <= 950_000 + (ulong)LongRun.Count(30, 60); seed++)
+        foreach (var seed in LongRun.Seeds(950_001, 10, 60, IsCovered))
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { ChangesSettings = true });
 
@@ -23,7 +23,9 @@ public sealed class SettingsScheduleTests
         }
 
         Assert.True(
-            changes > 50 && evicted > 5 && snapshots > 50 && waits > 5,
+            IsCovered(),
             $"Too little coverage: {changes} changes, {evicted} evictions, {snapshots} snapshots, {waits} waits for eviction");
+
+        bool IsCovered() => changes > 50 && evicted > 5 && snapshots > 50 && waits > 5;
     }
 }

@@ -9,7 +9,7 @@ public sealed class StagingScheduleTests
     public void Restores_are_atomic_and_abandoned_areas_expire_in_every_schedule()
     {
         var (committed, repeated, snapshots) = (0, 0, 0);
-        for (var seed = 900_001UL; seed <= 900_000 + (ulong)LongRun.Count(30, 120); seed++)
+        foreach (var seed in LongRun.Seeds(900_001, 10, 120, IsCovered))
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { Restores = true });
 
@@ -21,8 +21,8 @@ public sealed class StagingScheduleTests
             snapshots += cluster.Snapshots;
         }
 
-        Assert.True(
-            committed > 100 && repeated > 20 && snapshots > 100,
-            $"Too little coverage: {committed} restores, {repeated} repeated commands, {snapshots} snapshots");
+        Assert.True(IsCovered(), $"Too little coverage: {committed} restores, {repeated} repeated commands, {snapshots} snapshots");
+
+        bool IsCovered() => committed > 100 && repeated > 20 && snapshots > 100;
     }
 }

@@ -27,7 +27,7 @@ public sealed class StoredStateScheduleTests
     public void Replicas_that_restart_from_snapshots_agree_on_every_command_in_every_schedule()
     {
         var (values, snapshots, withUsers) = (0, 0, 0);
-        for (var seed = 950_001UL; seed <= 950_016; seed++)
+        foreach (var seed in LongRun.Seeds(950_001, 8, 16, IsCovered))
         {
             var cluster = new SimulatedCluster(seed, change: plan => plan with { UsesAllCommands = true, Restores = seed % 2 == 0 });
 
@@ -39,8 +39,8 @@ public sealed class StoredStateScheduleTests
             withUsers += cluster.Checks.Reference.State!.Users is null ? 0 : 1;
         }
 
-        Assert.True(
-            values > 1000 && snapshots > 60 && withUsers > 6,
-            $"Too little coverage: {values} replies, {snapshots} snapshots, {withUsers} schedules with users");
+        Assert.True(IsCovered(), $"Too little coverage: {values} replies, {snapshots} snapshots, {withUsers} schedules with users");
+
+        bool IsCovered() => values > 1000 && snapshots > 60 && withUsers > 6;
     }
 }

@@ -13,4 +13,12 @@ internal static class LongRun
     /// <summary>Returns the cases of a theory in this run.</summary>
     /// <param name="repetitions">The cases that only the long run adds.</param>
     public static T[] Cases<T>(T[] usual, T[] repetitions) => IsOn ? [.. usual, .. repetitions] : usual;
+
+    /// <summary>Skips a row of a <c>[SkippableTheory]</c> in the ordinary run.</summary>
+    /// <param name="isRepetition">True if the other rows check the same behaviour.</param>
+    public static void SkipIf(bool isRepetition) => Skip.If(isRepetition && !IsOn, $"Only the long run has this row: set {Variable}=1.");
+
+    /// <summary>Returns consecutive seeds. The ordinary run adds seeds of the long run for as long as it has too little coverage.</summary>
+    public static IEnumerable<ulong> Seeds(ulong first, int usual, int inLongRun, Func<bool> isCovered) =>
+        Enumerable.Range(0, inLongRun).TakeWhile(done => IsOn || done < usual || !isCovered()).Select(done => first + (ulong)done);
 }

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Tests.State;
 [Trait("Speed", "Slow")]
 public sealed class ConcurrentReadTests
 {
-    private const int Steps = 20_000;
+    private static readonly int Steps = LongRun.Count(8_000, 20_000);
 
     [Fact]
     public void Key_with_a_pending_write_is_unreadable_until_the_entry_is_applied()

@@ -1,6 +1,6 @@
 namespace AkkaKv.Faults.Tests.Clients;
 
-/// <summary>How fast the clients of a journey send. At the full pace, their load takes more CPU than the journey's own steps.</summary>
+/// <summary>How fast the clients of a test send. At the full pace, their load takes more CPU than the test's own steps.</summary>
 /// <param name="PauseFactor">Multiplies the pauses between the commands of a client.</param>
 internal sealed record Pace(int PauseFactor)
 {

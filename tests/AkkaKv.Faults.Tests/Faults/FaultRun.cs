@@ -35,6 +35,8 @@ internal sealed class FaultRun(FaultCluster cluster, ulong seed, int clients, Ac
     private long _holds;
     private int _rounds;
 
+    public Pace Pace { get; init; } = Pace.Full;
+
     /// <summary>The violations found: lost writes, non-linearizable replies, and servers that did not recover.</summary>
     public List<string> Violations { get; } = [];
 
@@ -54,6 +56,7 @@ internal sealed class FaultRun(FaultCluster cluster, ulong seed, int clients, Ac
         {
             var name = $"round{_rounds++}";
             await using var workload = new RegisterWorkload(endpoints, name, clients, _random.Next(int.MaxValue));
+            workload.ThinkTime *= Pace.PauseFactor;
             await using var locks = new LockWorkload(KvClient.ForEach(endpoints), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);
             var roundStart = Stopwatch.GetTimestamp();

@@ -1,3 +1,4 @@
+using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
@@ -11,7 +12,7 @@ public sealed class CountReceivedTests(ITestOutputHelper output)
     public async Task History_is_linearizable_when_lease_holders_acknowledge_before_fsync()
     {
         using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "count-received = on"));
-        var run = new FaultRun(cluster, seed: 8, clients: 4, output.WriteLine);
+        var run = new FaultRun(cluster, seed: 8, clients: 4, output.WriteLine) { Pace = Pace.OfTests };
         await run.RunAsync(
             TimeSpan.FromMinutes(2), [ClusterFault.KillFollower, ClusterFault.KillLeader, ClusterFault.KillAll], faultsMax: 3);
         output.WriteLine(run.Report());

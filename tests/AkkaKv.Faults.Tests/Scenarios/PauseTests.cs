@@ -74,7 +74,7 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
         if (Cluster.Network is not null)
             faults.Add(ClusterFault.IsolateFollower);
 
-        var run = new FaultRun(Cluster, seed: 7, clients: 4, Output.WriteLine);
+        var run = new FaultRun(Cluster, seed: 7, clients: 4, Output.WriteLine) { Pace = Pace.OfTests };
         await run.RunAsync(TimeSpan.FromMinutes(2), faults, faultsMax: faults.Count);
         Output.WriteLine(run.Report());
         Assert.Empty(run.Violations);

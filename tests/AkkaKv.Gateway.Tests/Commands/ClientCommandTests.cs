@@ -152,15 +152,14 @@ public class ClientCommandTests : ClientTestBase
     [Fact]
     public void Many_concurrent_client_list_requests_do_not_block_other_clients()
     {
-        const int Clients = 600;
         const int RequestsPerClient = 20;
 
-        var clients = Enumerable.Range(0, Clients).Select(_ => Fixture.Connect()).ToList();
+        var clients = Enumerable.Range(0, UsesTls ? LongRun.Count(80, 600) : 600).Select(_ => Fixture.Connect()).ToList();
         Assert.All(clients, client => Assert.Equal("PONG", client.Do("PING"))); // Ensures that every connection has been accepted.
         foreach (var client in clients)
             client.Send(string.Concat(Enumerable.Repeat("CLIENT LIST\r\n", RequestsPerClient)));
         Assert.Equal("PONG", Client.Do("PING"));
-        Assert.True(clients[0].Read().Text.Split('\n').Length > Clients);
+        Assert.True(clients[0].Read().Text.Split('\n').Length > clients.Count);
         Assert.Equal("OK", Client.Do("SET", "a", "1"));
     }
 

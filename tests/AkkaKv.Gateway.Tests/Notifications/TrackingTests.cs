@@ -380,7 +380,7 @@ public sealed class TrackingTests : IDisposable
         _fixture.Replica.HasLease = hasLease;
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));
         var random = new Random(4711);
-        for (var round = 0; round < 1000; round++)
+        for (var round = 0; round < LongRun.Count(300, 1000); round++)
         {
             var (writes, reads) = (random.Next(1, 4), random.Next(1, 20));
             _reader.Send("GET marker\r\n");

@@ -103,10 +103,12 @@ public sealed class EveryRouteTests
         Assert.InRange(reply.Items.Skip(1).Select(static member => member.Text).Distinct().Count(), 20, 30);
     }
 
-    [Theory]
+    [SkippableTheory]
     [MemberData(nameof(Routes))]
     public void Replies_do_not_depend_on_the_route(Sent route, bool isLarge)
     {
+        // At the large size, one route combines the first two, and the reads of a transaction are long by themselves.
+        LongRun.SkipIf(isLarge && route is Sent.InScript or Sent.AsRestrictedUser or (Sent.InMulti | Sent.AfterLongRead));
         using var fixture = RouteScenario.StartGateway();
         fixture.Replica.HasLease = !route.HasFlag(Sent.WithoutLease);
         var differences = new List<string>();

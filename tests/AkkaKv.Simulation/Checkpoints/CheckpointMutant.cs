@@ -36,6 +36,7 @@ internal sealed record CheckpointMutant(string Name, string Violation)
                 if (now is RecordItem && now.Version == saved.Item.Version && now.Location != saved.Item.Location)
                     saved.Table.Files.Places[now.Location.Address] = default;
             }),
+            FirstSeed = 5,
         },
         new("a rollback loses a place", "place != default")
         {
@@ -44,10 +45,12 @@ internal sealed record CheckpointMutant(string Name, string Violation)
                 if (now is RecordItem && now.Version == saved.Item.Version && !saved.File.IsLive(saved.Place.Entry))
                     saved.Table.Files.Places[now.Location.Address] = default;
             }),
+            FirstSeed = 7,
         },
         new("a captured key is read after its write", "an item has an invalid version")
         {
             BeforeEntry = static state => () => HandOverNewVersions(state.TableOf(0)!),
+            FirstSeed = 6,
         },
         new("a manifest precedes the sync of a data file", "damaged data in .*/data-") { Disk = static disk => new UnsyncedDataDisk(disk) },
         new("a manifest precedes the name of a data file", MissingFile) { Disk = static disk => new UnsyncedNameDisk(disk) },
@@ -57,6 +60,9 @@ internal sealed record CheckpointMutant(string Name, string Violation)
         },
         new("a data file is deleted under an export", MissingFile) { Disk = static disk => new EagerDeletionDisk(disk, FileCall.Delete) },
     ];
+
+    /// <inheritdoc cref="Mutant.FirstSeed"/>
+    public int FirstSeed { get; init; } = 1;
 
     /// <summary>Sees the state before an entry, and returns what runs after it.</summary>
     public Func<KeyValueState, Action>? BeforeEntry { get; init; }

@@ -6,7 +6,8 @@ namespace AkkaKv.Simulation.Checkpoints;
 public sealed class CheckpointScheduleTests
 {
     private const int Rounds = 60;
-    private const int Seeds = 15;
+    private const int UsualSeeds = 4;
+    private const int SeedsPerMutant = 15;
 
     public static TheoryData<string> Mutants => [.. CheckpointMutant.All.Concat(TieringMutants.All).Select(static mutant => mutant.Name)];
 
@@ -14,9 +15,11 @@ public sealed class CheckpointScheduleTests
     public void Every_start_loads_the_state_of_its_checkpoint()
     {
         var events = new SortedSet<string>();
-        for (var seed = 1; seed <= LongRun.Count(Seeds, 600); seed++)
+        string[] work = ["checkpoint", "second checkpoint", "import"];
+        var expected = work.SelectMany(static name => (string[])[name, $"crash in {name}", $"full disk in {name}", "repair"]).ToList();
+        foreach (var seed in LongRun.Seeds(1, UsualSeeds, 600, () => events.IsSupersetOf(expected)))
         {
-            var schedule = new CheckpointSchedule(seed);
+            var schedule = new CheckpointSchedule((int)seed);
 
             var failure = Record.Exception(() => schedule.Run(Rounds));
 
@@ -24,8 +27,7 @@ public sealed class CheckpointScheduleTests
             events.UnionWith(schedule.Events);
         }
 
-        string[] work = ["checkpoint", "second checkpoint", "import"];
-        Assert.Empty(work.SelectMany(static name => (string[])[name, $"crash in {name}", $"full disk in {name}", "repair"]).Except(events));
+        Assert.Empty(expected.Except(events));
     }
 
     [Fact]
@@ -51,10 +53,15 @@ public sealed class CheckpointScheduleTests
     {
         var mutant = CheckpointMutant.All.Concat(TieringMutants.All).Single(mutant => mutant.Name == name);
         var (others, hasTiering) = (new List<string>(), TieringMutants.All.Contains(mutant));
-        for (var seed = 1; seed <= Seeds; seed++)
+        foreach (var seed in Enumerable.Range(1, SeedsPerMutant).Prepend(mutant.FirstSeed).Distinct())
         {
             if (Record.Exception(() => new CheckpointSchedule(seed, mutant, hasTiering).Run(Rounds)) is not { } failure) continue;
-            if (Regex.IsMatch(failure.Message, mutant.Violation)) return;
+            if (Regex.IsMatch(failure.Message, mutant.Violation))
+            {
+                // The product must pass the same schedule. The tests above run the first ones.
+                if (seed > UsualSeeds) new CheckpointSchedule(seed, hasTiering: hasTiering).Run(Rounds);
+                return;
+            }
             others.Add(failure.Message);
         }
 

@@ -35,6 +35,7 @@ internal static class TieringMutants
             {
                 if (state.Residency is { HasTiering: false, IsPreloading: true } residency) residency.Dispose();
             },
+            FirstSeed = 2,
         },
         new("a later manifest forgets the file of an external value", "has its value in a file that is not available")
         {

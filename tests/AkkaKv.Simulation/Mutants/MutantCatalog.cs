@@ -251,6 +251,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { CurrentUsers = static (_, areChanging) => !areChanging },
             AdjustPlan = static plan => Intensify(plan, Faults.Partition | Faults.Pause) with { ChangesUsers = true },
+            FirstSeed = 22,
         },
         new("a lease holder ignores a pending change of users", "I22: .* authorizes")
         {
@@ -261,7 +262,6 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = StagingMutants.ReparseUsersAtStart,
             AdjustPlan = static plan => plan with { UsesAllCommands = true },
-            FirstSeed = 3,
         },
         new("a staging commit depends on which empty databases exist")
         {
@@ -286,7 +286,7 @@ internal static class MutantCatalog
                 if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.BackupTime.Last = 0;
             },
             AdjustPlan = static plan => plan with { UsesAllCommands = true },
-            FirstSeed = 14,
+            FirstSeed = 6,
         },
         new("staged data is visible before the commit", "R26")
         {

@@ -20,7 +20,7 @@ internal static class RosterMutants
         Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old)
             with { Violation = "I15" },
         Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New)
-            with { Violation = "I15" },
+            with { Violation = "I15", FirstSeed = 2 },
         Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals)
             with { Violation = "I6", FirstSeed = 56 },
         Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Ordinals, ReadMode.ReadIndex),
@@ -31,11 +31,11 @@ internal static class RosterMutants
         With("members without a vote get leases", new Rules { Holders = static roster => roster.Ordinals }) with { Violation = "I6" },
         With("leaving voters get leases in the joint epoch", new Rules { Holders = static roster => roster.Voters }),
         With("a leader ignores the leases of a rival's epoch", new Rules { KnowsAnyLeases = true })
-            with { Violation = "I6", FirstSeed = 10 },
-        With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33" },
+            with { Violation = "I6", FirstSeed = 5 },
+        With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33", FirstSeed = 2 },
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
         With("snapshots do not store the roster", ProtocolRules.Default)
-            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 10 },
+            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 3 },
     ];
 
     private static Mutant Counting(string name, QuorumPurpose purpose, Func<Roster, ReplicaSet> voters, ReadMode reads = ReadMode.Lease) =>

@@ -58,7 +58,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("patch is not applied", "I17")
         {
             InShards = Replacing(Variant.Of<ShardAppend>(static (ref x, _) => AppendWithoutPatches<DataType>(ref x))),
-            FirstSeed = 3,
+            FirstSeed = 2,
         },
         new("patch of a document, filter or sketch is not applied", "I17")
         {
@@ -73,7 +73,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("late definitions are applied", "I18")
         {
             InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)),
-            FirstSeed = 5,
+            FirstSeed = 3,
         },
         new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
         new("silent shard counts as confirmed", "I20")

@@ -8,15 +8,13 @@ namespace AkkaKv.Simulation.Shards;
 /// <summary>Tests shards and the moves of slots (rules S1 to S8) under all faults.</summary>
 public sealed class DeploymentScheduleTests
 {
-    private const ulong ScheduleCount = 16;
-
     public static TheoryData<string> Mutants => [.. DeploymentMutant.All.Select(static mutant => mutant.Name)];
 
     [Fact]
     public void Each_slot_has_one_server_and_keys_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
-        for (var seed = 1UL; seed <= ScheduleCount; seed++)
+        foreach (var seed in LongRun.Seeds(1, 8, 16, () => IsCovered() && HasPatchesOfEveryType(patches, ofModules: false)))
         {
             var deployment = new SimulatedDeployment(seed);
             if (DeploymentSchedules.Run(deployment) is { } failure)
@@ -25,12 +23,11 @@ public sealed class DeploymentScheduleTests
             patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
 
-        Assert.True(
-            coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 },
-            $"Too little coverage: {coverage}");
-        Assert.InRange(coverage.DefinitionCopies, 50, int.MaxValue);
-        Assert.InRange(coverage.AcknowledgedDefinitions, 10, int.MaxValue);
+        Assert.True(IsCovered(), $"Too little coverage: {coverage}");
         AssertPatchesOfEveryType(patches, ofModules: false);
+
+        bool IsCovered() => coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 }
+            and { DefinitionCopies: >= 50, AcknowledgedDefinitions: >= 10 };
     }
 
     [Fact]
@@ -125,8 +122,11 @@ public sealed class DeploymentScheduleTests
     private static bool LacksType(List<ItemType> patches, bool ofModules) =>
         Enum.GetValues<ItemType>().Except(patches).Any(type => DataTypeTable.Find(type, Features.Current) is ModuleType == ofModules);
 
+    private static bool HasPatchesOfEveryType(List<ItemType> patches, bool ofModules) =>
+        patches.Count > 50 && !LacksType(patches, ofModules);
+
     private static void AssertPatchesOfEveryType(List<ItemType> patches, bool ofModules) => Assert.True(
-        patches.Count > 50 && !LacksType(patches, ofModules),
+        HasPatchesOfEveryType(patches, ofModules),
         $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
 
     private static void RunScenario(ulong seed, DeploymentPlan plan, Action<SimulatedDeployment> scenario)

@@ -23,16 +23,17 @@ public sealed class TieringScheduleTests
     [MemberData(nameof(Names))]
     public void Servers_agree_and_no_replica_waits_for_a_data_file(string workload)
     {
+        const int LoadsMin = 3;
         var loads = 0;
-        for (var seed = 1; seed <= LongRun.Count(4, 60); seed++)
+        foreach (var seed in LongRun.Seeds(1, workload == "all commands" ? 4 : 2, 60, () => loads >= LoadsMin))
         {
-            var cluster = new SimulatedCluster((ulong)seed, change: plan => Workloads[workload](plan) with { HasTiering = true });
+            var cluster = new SimulatedCluster(seed, change: plan => Workloads[workload](plan) with { HasTiering = true });
             foreach (var server in cluster.Servers) server.Tiering.Reader = workload == "registers" ? new DeferredReader() : null;
             if (Schedules.Run(cluster) is { } failure) Assert.Fail($"seed {seed}: {failure}");
             loads += LoadsOf(cluster);
         }
 
-        Assert.InRange(loads, 3, int.MaxValue);
+        Assert.InRange(loads, LoadsMin, int.MaxValue);
     }
 
     [Fact]

@@ -163,7 +163,7 @@ public sealed class InPlaceTests
         var twin = new TestLog();
         var held = new List<(Item? Item, string Text, PointInTimeView? View)>();
         for (var i = 0; i < 2 * names; i++) Do(AnyWrite(type, names));
-        for (var step = 0; step < 600; step++) Step();
+        for (var step = 0; step < LongRun.Count(250, 600); step++) Step();
 
         void Step()
         {

@@ -130,8 +130,9 @@ public sealed class DataTypeTests
         var examples = TypeExamples.Of(type, isLarge);
         foreach (var example in examples) Assert.DoesNotMatch("^[-(]", TestCommands.Validate(example) ?? log.Do(example));
 
-        // A string does not grow with the number of commands, but with an offset.
-        var count = isLarge && type != ItemType.String && examples.Count == 0 ? 50_000 : 600;
+        // A string does not grow with the number of commands, but with an offset. Few commands add to a stream.
+        var largeCount = type == ItemType.Stream ? 50_000 : LongRun.Count(20_000, 50_000);
+        var count = isLarge && type != ItemType.String && examples.Count == 0 ? largeCount : 600;
         for (var i = 0; i < count; i++)
         {
             var command = Generate(writes[random.Next(writes.Length)], random, numberMax: isLarge ? 1_000_000 : 60);

@@ -31,7 +31,7 @@ public sealed class OrderProperties
     {
         _random = new TestRandom((ulong)names);
         var (model, ordered, unordered) = (new OrderModel(isSet), 0, 0);
-        for (var step = 1; step <= LongRun.Count(1_000, 3_000); step++)
+        for (var step = 1; step <= LongRun.Count(500, 3_000) || (step <= 1_000 && !IsCovered()); step++)
         {
             var chosen = Enumerable.Range(0, _random.OneIn(3) ? 1 : 1 + _random.Below(2 + (names / 20)))
                 .Select(_ => NameOf(_random.Below(names), stringOdds)).ToList();
@@ -49,7 +49,9 @@ public sealed class OrderProperties
             model = new OrderModel(isSet);
         }
 
-        Assert.True(ordered > 200 && unordered > 0, $"{ordered} steps with an order, {unordered} without");
+        Assert.True(IsCovered(), $"{ordered} steps with an order, {unordered} without");
+
+        bool IsCovered() => ordered > 200 && unordered > 0;
     }
 
     private static string NameOf(int number, int stringOdds) => (number + 1) % stringOdds == 0 ? $"name{number}" : $"{(number * 37) - 99}";

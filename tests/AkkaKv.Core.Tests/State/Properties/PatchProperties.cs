@@ -49,7 +49,7 @@ public sealed class PatchProperties
     {
         var key = Stage(type, size: 100);
         var (refused, accepted) = (0, 0);
-        for (var round = 0; round < 100; round++)
+        for (var round = 0; round < 100 && (round < LongRun.Count(40, 100) || !IsCovered()); round++)
         {
             var sent = Current;
             Change(key, 4);
@@ -75,7 +75,9 @@ public sealed class PatchProperties
             accepted++;
         }
 
-        Assert.True(refused > 10 && accepted > 10, $"{refused} refused, {accepted} accepted");
+        Assert.True(IsCovered(), $"{refused} refused, {accepted} accepted");
+
+        bool IsCovered() => refused > 10 && accepted > 10;
     }
 
     [Theory]

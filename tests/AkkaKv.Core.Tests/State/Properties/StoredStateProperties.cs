@@ -11,7 +11,7 @@ public sealed class StoredStateProperties
 {
     /// <summary>The variable asks for a longer search.</summary>
     private static readonly int SeedCount =
-        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_PROPERTY_SEEDS"), out var seeds) ? seeds : LongRun.Count(4, 16);
+        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_PROPERTY_SEEDS"), out var seeds) ? seeds : LongRun.Count(2, 16);
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, SeedCount)];
 
