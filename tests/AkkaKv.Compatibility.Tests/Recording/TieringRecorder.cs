@@ -78,12 +78,19 @@ internal static class TieringRecorder
         client.RequireAll(InLog(["XREAD", "STREAMS", .. Keys, .. Keys.Select(static _ => "1-1")]));
         client.Require("FLUSHALL");
 
+        const string Document = "'HSET', KEYS[1], 'rank', #KEYS[1], 'text', long";
+        Create(Document);
+        client.RequireAll(InLog("FT.CREATE unbuilt SCHEMA rank NUMERIC".Split(' '), ["FT.DROPINDEX", "unbuilt", "DD"]));
+
         client.Require("FT.CREATE index SCHEMA rank NUMERIC".Split(' '));
-        Create("'HSET', KEYS[1], 'rank', #KEYS[1], 'text', long");
+        client.Require("FT.CREATE second SCHEMA rank TAG".Split(' '));
+        Create(Document);
         client.Require(["RPUSH", "names", .. Keys]);
         client.Require("SORT", "names", "BY", "*->rank", "STORE", "sorted");
         client.RequireAll(InLog("FT.SEARCH index * RETURN 1 rank".Split(' ')));
         client.RequireAll(ForAll("DEL #"));
+        Create(Document);
+        client.Require(["DEL", .. Keys]);
         client.Require("FLUSHALL");
 
         void Create(string arguments) =>
