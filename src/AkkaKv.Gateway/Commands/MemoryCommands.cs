@@ -67,7 +67,7 @@ internal static class MemoryCommands
         context.Replies.Verbatim(
             state.IsTiered && state.MemoryBytes >= state.MemoryLimits?.Servers.DataMax * 0.9
                 ? "The data uses at least 90% of max-data. At the limit, max-memory-policy applies."
-            : max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
+            : max == 0 ? "No memory limit is set. Set max-memory, or the data can grow until it fills the heap of a server."
             : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."
             : status.EvictionPolicy == Core.Replication.EvictionPolicy.NoEviction
                 ? "The data uses at least 90% of max-memory. At the limit, commands that need memory are rejected."

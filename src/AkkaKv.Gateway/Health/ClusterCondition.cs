@@ -80,7 +80,7 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         {
             return new(
                 ConditionKind.MemoryFull, "The data has reached its memory limit, so commands that add data get OOM",
-                "Delete keys, raise max-memory, or enable eviction with max-memory-policy.");
+                "Delete keys, raise max-memory (with tiering, check max-data too), or enable eviction with max-memory-policy.");
         }
 
         if (serving.Exists(static server => server.HasNoSlots))

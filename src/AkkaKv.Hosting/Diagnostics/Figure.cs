@@ -49,7 +49,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("keys", "Number of keys.", m => m.State.Count),
         Gauge("data", "Memory used by the data. With tiering, it includes what cold values would use.", m => m.State.MemoryBytes, "By"),
         Gauge("out.of.memory", "1 while max-memory or max-data is reached and writes are rejected.", m => m.Status.IsOutOfMemory ? 1 : 0),
-        Counter("evicted.keys", "Keys evicted because of max-memory.", m => m.State.EvictedCount),
+        Counter("evicted.keys", "Keys evicted because of max-memory or max-data.", m => m.State.EvictedCount),
         Gauge("shard.slots", "Hash slots that this server's shard owns; 0 outside a deployment.", m => m.State.Shard?.Owned.Count ?? 0),
         Gauge("shard.slots.leaving", "Owned slots that are yet to move to other shards.", m => m.State.Shard?.Leaving.Count ?? 0),
         Gauge("shard.paused", "1 while clients wait for slots that change their owner.", m => m.State.Shard?.IsPausing == true ? 1 : 0),

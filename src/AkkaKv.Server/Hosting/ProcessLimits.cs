@@ -50,8 +50,9 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
         if (!options.Source.SetsMaxMemory && HeapBytes > 0)
         {
             log.LogInformation(
-                "max-memory is not set, so the data is limited to {Limit} for a heap limit of {Heap}. Large collections lower that to as "
+                "max-memory is not set, so the {Data} is limited to {Limit} for a heap limit of {Heap}. Large collections lower that to as "
                 + "little as {Lowest}",
+                options.Tiering ? "resident data" : "data",
                 TextFormat.Bytes(options.MaxMemory), TextFormat.Bytes(HeapBytes), TextFormat.Bytes(LowestDataBytes));
         }
 
