@@ -79,6 +79,9 @@ public sealed class SearchModelTests
 
     private static void AssertSameInLog(string[] request, SearchStore store, SearchStore other)
     {
+        // Outside the log, scores count expired documents until they are purged. The other replica leaves that to its query.
+        while (store.Log.State.Indexes.Catalog.All.Any(static listed => listed.Index.HasHidden))
+            store.Log.State.Indexes.Step(mayBuild: false);
         var outside = store.Begin(request, isResp3: true)();
         var results = new[] { store, other }.Select(one => (Before: one.Log.State.WorkDone, Reply: one.Do(request), one.Log.State.WorkDone))
             .Select(static run => (run.Reply, Work: run.WorkDone - run.Before)).ToList();

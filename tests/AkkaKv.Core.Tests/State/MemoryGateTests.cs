@@ -95,7 +95,7 @@ public sealed class MemoryGateTests
         var commands = new RandomCommands(new Random(seed));
         var (free, grown, removed) = (TestLog.AtLevel(FeatureLevel.Current), 0, 0);
         var limited = free.Copy();
-        for (var step = 0; step < 3_000; step++)
+        for (var step = 0; step < (grown > 0 ? 3_000 : 9_000); step++)
         {
             var command = commands.Next();
             var operation = RandomCommands.Find(command)!;
