@@ -300,7 +300,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public virtual void OnChanging(LiveIndex index, Item? old, Item? item)
     {
-        if (_usage.WorkingBytes > Workspace.BytesMax && !index.OnlyGrows && LacksRoom()) Discard(index);
+        if (_usage.WorkingBytes > Workspace.BytesMax && (!index.OnlyGrows || index.WouldLoad(old)) && LacksRoom()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
         if (old is not null && index.Withdrawn is { } versions) Readers.OnChanging(versions, old);

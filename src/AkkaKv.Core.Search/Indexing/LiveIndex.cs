@@ -196,6 +196,9 @@ internal sealed class LiveIndex
         return Withdrawn is not null;
     }
 
+    /// <summary>Returns true if the queue would take new memory for an old document, instead of keeping what the table frees.</summary>
+    public bool WouldLoad(Item? old) => old is not null && HasPassed(old.Hash) && Table.Heap.StubOf(old) is not null;
+
     /// <summary>Notes that a key with one of the prefixes is about to change. An item is null if the key has no document.</summary>
     /// <param name="isRemoved">True if the key expires or is evicted.</param>
     public void OnChanging(Item? old, Item? item, bool isRemoved)

@@ -15,7 +15,7 @@ public sealed class ColdDocumentTests
     private static readonly MemoryLimits Tiered =
         new(new ServerLimits(MemoryMax, 0, 0, new HeapLimit(MemoryMax, CommandBytes), 1L << 40), EvictionPolicy.NoEviction, 0, 0, 0);
 
-    private static readonly string[] Keys = [.. Enumerable.Range(0, Count).Select(static key => $"{{a}}{key}")];
+    private static readonly string[] Keys = [.. Enumerable.Range(0, Count).Select(static key => $"{{a}}{key}:")];
     private static readonly string Text = new('v', 200_000);
 
     private readonly ColdDisk _disk = new();
@@ -27,7 +27,7 @@ public sealed class ColdDocumentTests
     public void The_estimate_of_indexing_work_keeps_no_value_of_a_deleted_document()
     {
         Fill();
-        var stub = Assert.IsType<ColdItem>(_log.State.Peek("{a}0"u8, 0, ItemAccess.View));
+        var stub = Assert.IsType<ColdItem>(_log.State.Peek("{a}0:"u8, 0, ItemAccess.View));
 
         Assert.True(new LargeDocumentWrites(new LoadBudget()).TryAdd(_log.State.TableOf(0)!, stub, item: null, worstWeight: 1));
 
@@ -54,16 +54,31 @@ public sealed class ColdDocumentTests
 
     [Theory]
     [InlineData("FT.DROPINDEX|index0|DD", 0)]
-    [InlineData("EVAL|for i = 0, 99 do redis.call('DEL', '{a}' .. i) end|0", 12)]
+    [InlineData("EVAL|for i = 0, 99 do redis.call('DEL', '{a}' .. i .. ':') end|0", 12)]
     public void A_mass_deletion_reads_no_more_documents_than_the_index_can_keep(string command, int readsMax)
     {
         Fill();
-        (_log.State.Indexes.Room, _log.State.Indexes.Workspace.BytesMax) = (new IndexRoom(CommandBytes, CommandBytes), CommandBytes);
+        LimitIndexes();
 
         _log.RunEvenIfLarge(writer => writer.Add(command.Split('|')));
 
         Assert.Equal(0, Documents);
         Assert.InRange(_disk.Values.Reads, 0, readsMax);
+    }
+
+    [Fact]
+    public void Indexes_with_one_document_each_keep_no_more_than_a_single_index()
+    {
+        foreach (var key in Keys) _log.Do($"FT.CREATE {key} PREFIX 1 {key} SCHEMA tag TAG".Split(' '));
+        Fill(indexes: 0);
+        LimitIndexes();
+        Assert.True(_log.State.Indexes.IsBuilt);
+        var workingBytes = 0L;
+        _log.State.Observers.OnCommand = (_, _, _) => workingBytes = _log.State.Indexes.WorkingBytes;
+
+        Assert.Equal($"{Count}", _log.Do(["DEL", .. Keys]));
+
+        Assert.InRange(workingBytes, CommandBytes, 3 * CommandBytes);
     }
 
     [Fact]
@@ -80,7 +95,7 @@ public sealed class ColdDocumentTests
     public void An_entry_on_the_replicas_thread_does_not_build_the_index_that_it_has_discarded()
     {
         Fill(indexes: 3);
-        (_log.State.Indexes.Room, _log.State.Indexes.Workspace.BytesMax) = (new IndexRoom(CommandBytes, CommandBytes), CommandBytes);
+        LimitIndexes();
 
         Assert.Equal("5", _log.Do(["DEL", .. Keys[..5]]));
 
@@ -151,6 +166,9 @@ public sealed class ColdDocumentTests
         Assert.Equal(0, Documents);
         Assert.Equal(Count, deployment[1].State.Count);
     }
+
+    private void LimitIndexes() =>
+        (_log.State.Indexes.Room, _log.State.Indexes.Workspace.BytesMax) = (new IndexRoom(CommandBytes, CommandBytes), CommandBytes);
 
     private void Fill(int indexes = 1)
     {
