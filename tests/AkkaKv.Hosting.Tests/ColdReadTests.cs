@@ -87,6 +87,28 @@ public sealed class ColdReadTests
         Assert.Equal([":1", "value"], [replies[3], client.Do("GET", "key")]);
     }
 
+    [Fact]
+    public async Task The_values_of_a_small_read_count_as_client_memory_while_they_are_loaded()
+    {
+        await using var server = await KeyValueTestServer.StartAsync(static options =>
+            options with { Tiering = true, IsAlwaysCold = true, RequestTimeout = Wait.Timeout });
+        using RawClient client = new(server.Port), observer = new(server.Port);
+        client.Require("SETRANGE", "key", "199999", "x");
+        var (readers, disk) = ((await AllColdAsync(server)).Readers, new TaskCompletionSource());
+        var idleBytes = UsedBytes();
+        for (var thread = 0; thread < 64; thread++) readers.Start(disk.Task.Wait, isForLog: true);
+
+        var read = Task.Run(() => client.Ask("STRLEN key"));
+        var failure = await Record.ExceptionAsync(() => Wait.UntilAsync(() => UsedBytes() > idleBytes + 150_000));
+        disk.SetResult();
+
+        Assert.Null(failure);
+        Assert.Equal([":200000"], await read);
+        await Wait.UntilAsync(() => UsedBytes() < idleBytes + 50_000);
+
+        long UsedBytes() => observer.Info("memory", "heap_clients_used");
+    }
+
     private static async Task<ValueStore> AllColdAsync(KeyValueTestServer server)
     {
         var state = server.Store.View.State;

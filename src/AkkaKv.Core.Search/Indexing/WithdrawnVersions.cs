@@ -94,7 +94,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
             var successor = table.FindStored(document.Key, document.Hash) as CollectionItem;
             if (isTiered && successor is not null && DataFileFormat.IsSeparate(successor)) successor = null;
             var unshared = TreeDiff.UnsharedBytes(document.Elements, successor?.Elements ?? default) + (document.Index?.MemoryBytes ?? 0);
-            if (stale.Holders > 0) SetBytes(stale, Math.Min(KeyQueue.BytesOf(document), KeyQueue.PlaceBytes + unshared));
+            SetBytes(stale, Math.Min(KeyQueue.BytesOf(document), KeyQueue.PlaceBytes + unshared));
             stale.IsStale = false;
         }
 
@@ -130,6 +130,8 @@ internal sealed class WithdrawnVersions(KeyTable table)
             _documentBytes -= HolderBytes;
             if (--kept.Holders == 0) SetBytes(kept, 0);
         }
+
+        _stale.RemoveAll(static stale => stale.Holders == 0);
 
         // The version before it may have the same pages.
         if (position > 0) _versions[position - 1].Pages.AddAtMost(released.Pages.Bytes);

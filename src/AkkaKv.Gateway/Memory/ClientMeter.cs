@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Memory;
 /// of many clients add up. A client whose requests and replies pass at once holds nothing, and touches no shared counter. Used by the
 /// thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class ClientMeter(CommandContext context, RequestCursor requests, WriteExecutor writes, PushWriter pushes)
+internal sealed class ClientMeter(CommandContext context, RequestCursor requests, ColdRead cold, WriteExecutor writes, PushWriter pushes)
 {
     private readonly ClientState _client = context.Client;
 
@@ -16,7 +16,10 @@ internal sealed class ClientMeter(CommandContext context, RequestCursor requests
         + (_client.Blocking.IsBlocked ? requests.HeldBytes : 0);
 
     /// <summary>A blocked client may wait for any time, so all that its command holds counts as kept.</summary>
-    private long RequestBytes => _client.Blocking.IsBlocked ? 0 : requests.HeldBytes;
+    private long RequestBytes => (_client.Blocking.IsBlocked ? 0 : requests.HeldBytes) + ValueBytes;
+
+    /// <summary>More cold values than this are loaded only under a reservation.</summary>
+    private long ValueBytes => Math.Min(cold.Bytes, ClientMemory.SmallWorkBytesMax);
 
     private long OutputBytes =>
         context.ReplyMemoryBytes - pushes.BorrowedBytes + writes.Batch.MemoryBytes + _client.Connection.BacklogBytes;

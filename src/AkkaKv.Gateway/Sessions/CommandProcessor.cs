@@ -87,7 +87,7 @@ internal sealed class CommandProcessor : IDisposable
         var batch = new WriteBatch(
             gateway.View, gateway.Limits, gateway.ClientMemory, gateway.Scripts, Recorder.CountBatchedError, Recorder.CountBatchedLookup);
         _writes = new WriteExecutor(_context, Requests, batch, Call, Recorder, gateway.Topology, gateway.ClientMemory, gateway.Monitors);
-        Meter = new ClientMeter(_context, Requests, _writes, Pushes);
+        Meter = new ClientMeter(_context, Requests, _reads.Cold, _writes, Pushes);
         Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter, gateway.ClientMemory, AfterSubmission);
         _slots = new SlotGate(_context.Timer);
         _current = new CurrentCommand(

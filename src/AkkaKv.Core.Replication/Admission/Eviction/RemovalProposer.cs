@@ -28,8 +28,6 @@ internal sealed class RemovalProposer(
     public void Propose(Epoch epoch, KeyValueState state, ReplicaLog log, Instant now)
     {
         if (!forwarder.MayPropose(now)) return;
-        _expired.Clear();
-        _evicted.Clear();
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
 
         // A log that is being replayed contains the evictions for its own writes.
@@ -45,6 +43,8 @@ internal sealed class RemovalProposer(
             else forwarder.Remove<EvictIfUnchanged>(item, database);
         }
 
+        _expired.Clear();
+        _evicted.Clear();
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         forwarder.Announce(state.Derived);
         forwarder.Propose(epoch, ready, now);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Replication;
@@ -124,6 +125,29 @@ public sealed class ColdDocumentTests
         _log.Do("HSET", Keys[0], "tag", "y");
 
         Assert.InRange(heap.UsedOf(HeapShare.OldVersions), Text.Length, 2 * Text.Length);
+    }
+
+    [Fact]
+    public void The_documents_of_an_ended_query_are_freed_at_once()
+    {
+        Fill();
+        var versions = new WithdrawnVersions(_log.State.TableOf(0)!);
+        versions.Add(_log.State.Indexes.Catalog.All[0].Index.Published!);
+        var document = Keep();
+
+        versions.ReleaseOldest();
+        GC.Collect();
+
+        Assert.False(document.IsAlive);
+        Assert.Equal(0, versions.Bytes);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference Keep()
+        {
+            var loaded = (CollectionItem)_log.State.Peek("{a}0:"u8, 0, ItemAccess.View)!.Pin();
+            versions.OnChanging(loaded, loaded);
+            return new WeakReference(loaded);
+        }
     }
 
     [Fact]
