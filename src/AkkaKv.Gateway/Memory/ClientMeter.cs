@@ -16,10 +16,7 @@ internal sealed class ClientMeter(CommandContext context, RequestCursor requests
         + (_client.Blocking.IsBlocked ? requests.HeldBytes : 0);
 
     /// <summary>A blocked client may wait for any time, so all that its command holds counts as kept.</summary>
-    private long RequestBytes => (_client.Blocking.IsBlocked ? 0 : requests.HeldBytes) + ValueBytes;
-
-    /// <summary>More cold values than this are loaded only under a reservation.</summary>
-    private long ValueBytes => Math.Min(cold.Bytes, ClientMemory.SmallWorkBytesMax);
+    private long RequestBytes => (_client.Blocking.IsBlocked ? 0 : requests.HeldBytes) + cold.LoadedBytes;
 
     private long OutputBytes =>
         context.ReplyMemoryBytes - pushes.BorrowedBytes + writes.Batch.MemoryBytes + _client.Connection.BacklogBytes;

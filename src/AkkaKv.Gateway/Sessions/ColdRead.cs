@@ -25,6 +25,9 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
     /// <inheritdoc cref="LoadedValues.Bytes"/>
     public long Bytes => _values?.Bytes ?? 0;
 
+    /// <summary>The part of <see cref="Bytes"/> that takes memory, because <see cref="Load"/> has been called for it.</summary>
+    public long LoadedBytes { get; private set; }
+
     /// <inheritdoc cref="LoadedValues.Pending"/>
     public int Pending => _values?.Pending ?? 0;
 
@@ -36,7 +39,11 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
     public ReserveOutcome Reserve() => memory.ReserveForValues(Bytes);
 
     /// <summary>Loads the missing values, and then wakes the client.</summary>
-    public void Load() => _values!.Load(isForLog: false, context.Client.Wake);
+    public void Load()
+    {
+        LoadedBytes = Bytes;
+        _values!.Load(isForLog: false, context.Client.Wake);
+    }
 
     public void Defer()
     {
@@ -57,6 +64,6 @@ internal sealed class ColdRead(CommandContext context, ReadMemory memory)
         if (_values is not { Bytes: > 0 })
             return;
         _values.Cancel();
-        _values = null;
+        (_values, LoadedBytes) = (null, 0);
     }
 }

@@ -149,8 +149,8 @@ internal sealed class ProcessorWaits(
     public ProcessorStep AwaitValues(Continuation onStalled)
     {
         reads.ReleasePermit();
-        ChargeBeforeWait();
         reads.Cold.Load();
+        ChargeBeforeWait();
         var (pending, until) = (0, 0L);
         return Check();
 
