@@ -116,9 +116,11 @@ internal sealed class ChargeBench : IResultSink, IChangeListener
         state.Observers.Remove(_probe);
         var (reply, hasChanged) = (_reply, entry is not null && state.Outcomes.Last.Index == entry.Index);
 
-        // The next request releases the reply that the session has recorded, and the caches that its small limit has no room for.
-        _store.Log.LimitMemory(1024 * 1024);
+        // The next request releases the reply that the session has recorded. A server would also trim its scripts to the logged limit.
+        const int SmallLimit = 1024 * 1024;
+        _store.Log.LimitMemory(SmallLimit);
         Apply(EntryOf(static writer => writer.Add("DEL", "absent")));
+        state.Context.Databases.TrimScripts(SmallLimit);
         while (state.Compact())
         {
         }
