@@ -151,7 +151,8 @@ public sealed class UnreadableValueTests : IValueReaders
         var state = storage.Load(static file => file!.ReadState()).State;
         store.Do("FT.CREATE", "index", "SCHEMA", "text", "TEXT");
 
-        state.Apply(store.LastEntry, store);
+        state.Execute(store.LastEntry, store, isOffThread: true);
+        state.Publish(store.LastEntry);
 
         Assert.Equal((store.Reference.Checksum, false), (state.Checksum, state.Derived.IsBuilt));
         Assert.NotNull(state.Derived.DamagedValue);

@@ -23,30 +23,11 @@ public sealed class RestoreHeapTests
     [InlineData("XADD key 1-1 field", 2)]
     public void Long_value_is_restored_only_if_its_copies_fit(string command, int copies)
     {
-        var restore = RestoreOf(command);
-        LimitMemory((long)((copies + 0.4) * ValueBytes));
-        _target.Do(restore.Begin);
-        var refusal = Enumerable.Range(0, 2).Select(chunk => _target.Do(restore.Append(chunk * ChunkBytes, ChunkBytes)))
-            .First(static reply => reply.StartsWith('-'));
-        Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", refusal, StringComparison.Ordinal);
+        // A peak below the value itself is no measurement: other objects of the process were freed meanwhile.
+        var excess = RestoreAndMeasure(command, copies);
+        if (excess < -ValueBytes) excess = new RestoreHeapTests().RestoreAndMeasure(command, copies);
 
-        LimitMemory((long)((copies + 0.6) * ValueBytes));
-        var last = (restore.Records.Length - 1) / ChunkBytes * ChunkBytes;
-        var chunks = Enumerable.Range(0, (last / ChunkBytes) + 1).Select(chunk => restore.Append(chunk * ChunkBytes, ChunkBytes)).ToList();
-        var probe = new HeapProbe();
-        _target.Do(restore.Begin);
-
-        var peak = probe.PeakOf(() => chunks.ForEach(Append), ValueBytes);
-
-        Assert.Equal("1", _target.Do(restore.Commit));
-        Assert.InRange(peak - _target.State.MemoryBytes, -ValueBytes, copies * ValueBytes * 5 / 4);
-
-        // On a busy machine, the probe's own thread may take no sample at all.
-        void Append(string[] chunk)
-        {
-            _target.RunEvenIfLarge(writer => writer.Add(chunk));
-            probe.Sample();
-        }
+        Assert.InRange(excess, -ValueBytes, copies * ValueBytes * 5 / 4);
     }
 
     [Theory]
@@ -96,6 +77,35 @@ public sealed class RestoreHeapTests
         view.Measure(_target.State);
 
         Assert.InRange(view.RetainedBytes, ChunkBytes, 2 * ChunkBytes); // It also keeps the area's empty table.
+    }
+
+    /// <summary>Restores under a limit that is too low, and under one that suffices. Returns the peak beyond the restored data.</summary>
+    private long RestoreAndMeasure(string command, int copies)
+    {
+        var restore = RestoreOf(command);
+        LimitMemory((long)((copies + 0.4) * ValueBytes));
+        _target.Do(restore.Begin);
+        var refusal = Enumerable.Range(0, 2).Select(chunk => _target.Do(restore.Append(chunk * ChunkBytes, ChunkBytes)))
+            .First(static reply => reply.StartsWith('-'));
+        Assert.StartsWith("-ERR the staged data was dropped: a value of 12000", refusal, StringComparison.Ordinal);
+
+        LimitMemory((long)((copies + 0.6) * ValueBytes));
+        var last = (restore.Records.Length - 1) / ChunkBytes * ChunkBytes;
+        var chunks = Enumerable.Range(0, (last / ChunkBytes) + 1).Select(chunk => restore.Append(chunk * ChunkBytes, ChunkBytes)).ToList();
+        var probe = new HeapProbe();
+        _target.Do(restore.Begin);
+
+        var peak = probe.PeakOf(() => chunks.ForEach(Append), ValueBytes);
+
+        Assert.Equal("1", _target.Do(restore.Commit));
+        return peak - _target.State.MemoryBytes;
+
+        // On a busy machine, the probe's own thread may take no sample at all.
+        void Append(string[] chunk)
+        {
+            _target.RunEvenIfLarge(writer => writer.Add(chunk));
+            probe.Sample();
+        }
     }
 
     private void LimitMemory(long bytes) => _target.State.Context.Allowance = MemoryAllowance.Unlimited with { StagedCopyBytes = bytes };
