@@ -4,8 +4,8 @@ namespace AkkaKv.Simulation;
 public sealed class MembershipScheduleTests
 {
     [Theory]
-    [InlineData(1, 8, 80)]
-    [InlineData(3, 10, 160)]
+    [InlineData(1, 12, 80)]
+    [InlineData(3, 20, 160)]
     public void No_schedule_with_changing_servers_violates_an_invariant(int founders, int usual, int inLongRun)
     {
         var schedules = LongRun.Count(usual, inLongRun);
