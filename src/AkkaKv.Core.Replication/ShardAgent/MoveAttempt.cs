@@ -127,7 +127,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             var (start, bytes) = (context.Now, Math.Min(copy.Unsent.Length, window));
             foreach (var wait in Call(target, AppendsOf(copy.Offset, copy.Unsent[..bytes]))) yield return wait;
 
-            // Chunks that are sent in vain count against the rate, and both causes tend to recur within a move.
+            // Chunks that are sent in vain count against the rate, so a target that has ignored any gets one at a time.
             _sendsSingleChunks |= _result < copy.Offset + bytes;
             if (!copy.TryAdvanceTo(_result)) yield return Fail();
             yield return new Suspension(_freezeEnd == Instant.Never ? start + TimeFor(bytes) : start);

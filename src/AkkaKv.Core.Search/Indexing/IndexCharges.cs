@@ -100,7 +100,7 @@ internal sealed class IndexCharges(Databases databases)
         }
 
         if (count == 0) return;
-        if (!databases.UndoLog.IsRollingBack) databases.Loads.CountUnnamed(old ?? item, holders: count);
+        if (!databases.UndoLog.IsRollingBack) databases.Loads.CountKept(old ?? item, holders: count);
         _queueingCost += QueueCost * (long)Math.Max(0, count - UnchargedIndexes);
 
         // Only the last version is indexed, so a repeated write of a key adds only its growth. Equal versions show that this entry has

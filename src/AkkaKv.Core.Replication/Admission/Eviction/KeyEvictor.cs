@@ -71,7 +71,7 @@ internal sealed class KeyEvictor(long seed)
     public static long BytesOf(KeyValueState state, Item item, int database) =>
         item.Memory.At(state.Features) + (database == 0 ? state.Derived.BytesOf(item) : 0);
 
-    /// <summary>Returns the part of that which counts toward the floor of a store with tiering.</summary>
+    /// <summary>Returns the part of <see cref="BytesOf"/> that counts toward the floor of a store with tiering.</summary>
     public static long FloorBytesOf(KeyValueState state, Item item, int database) =>
         BytesOf(state, item, database) - KeySize.SeparableBytesOf(item);
 

@@ -26,7 +26,7 @@ internal static class ItemPatcher
         x.Budget.ChargeBytes(cost);
         var keyspace = databases.Open(header.Database);
         var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
-        x.Log.Loads.CountUnnamed(target.Item, holders: 1);
+        x.Log.Loads.CountKept(target.Item, holders: 1);
         var isApplied = target.Item?.Type == header.Type.Code && (target.Item is CollectionItem
             ? TryPatchCollection(keyspace, target, header, body, x.Index)
             : TryPatchString(ref x, keyspace, target, header, body));

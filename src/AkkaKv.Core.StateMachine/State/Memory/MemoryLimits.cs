@@ -13,8 +13,8 @@ namespace AkkaKv.Core.State;
 /// <param name="Policy">The eviction policy of the leader's server.</param>
 /// <param name="LagBytes">How far the data of a cache may exceed its limit before writes wait for eviction.</param>
 /// <param name="FormerMax">
-/// What it has above <see cref="MemoryUse.UnweightedFloorMax"/> adds to the lag. It follows a lowered limit as keys are evicted, so writes
-/// continue.
+/// The limit before it was lowered, which falls to the new one as keys are evicted. Writes continue meanwhile, because its excess over
+/// <see cref="MemoryUse.UnweightedFloorMax"/> is added to the lag.
 /// </param>
 /// <param name="LocalBytes">The memory that only the leader's server has measured: its derived state and unused slabs.</param>
 internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)

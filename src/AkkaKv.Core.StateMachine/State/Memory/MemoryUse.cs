@@ -61,7 +61,7 @@ internal readonly struct MemoryUse
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
     public long UnweightedMax { get; }
 
-    /// <summary>The same for the <see cref="Floor"/>, which is the size that CONFIG SET limits.</summary>
+    /// <summary>The limit of the <see cref="Floor"/>; <see cref="UnweightedMax"/> without tiering.</summary>
     public long UnweightedFloorMax => _residentMax == 0 ? UnweightedMax : FloorMax;
 
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>

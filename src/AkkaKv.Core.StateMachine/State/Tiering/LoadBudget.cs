@@ -22,8 +22,8 @@ internal sealed class LoadBudget
     /// <summary>The memory of the values that the entry may have loaded and changed.</summary>
     private long _changedBytes;
 
-    /// <summary>The memory of the values in <see cref="CountUnnamed"/>, once each.</summary>
-    private long _unnamedBytes;
+    /// <summary>The memory of the values in <see cref="CountKept"/>, once each.</summary>
+    private long _keptBytes;
 
     private LogIndex _entry;
 
@@ -36,12 +36,12 @@ internal sealed class LoadBudget
     /// <summary>True if the entry's further commands must be submitted again.</summary>
     public bool IsUsedUp => _changedBytes >= _bytesMax;
 
-    /// <summary>True if a command has deleted or moved in more documents than it could load, so that no estimate may read them.</summary>
-    public bool IsOverdrawn => (_unnamedBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
+    /// <summary>True if the entry has changed more indexed documents than fit into a command's memory, beyond any single value.</summary>
+    public bool IsOverdrawn => (_keptBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
 
     public void BeginEntry(LogIndex entry, MemoryLimits? limits)
     {
-        (_entry, _bytesMax, _changedBytes, _unnamedBytes) = (entry, long.MaxValue, 0, 0);
+        (_entry, _bytesMax, _changedBytes, _keptBytes) = (entry, long.MaxValue, 0, 0);
         if (limits is { Servers: { IsTiered: true, Heap: var heap }, LocalBytes: var local })
             (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
     }
@@ -72,13 +72,13 @@ internal sealed class LoadBudget
         _uncounted.Clear();
     }
 
-    /// <summary>Counts a value that may be loaded and kept although no command reads it: for an index, or for a patch.</summary>
-    /// <param name="holders">How many may each keep a copy.</param>
-    public void CountUnnamed(Item? item, int holders)
+    /// <summary>Counts a value that an index or a patch may load and keep.</summary>
+    /// <param name="holders">The number of copies that may be kept.</param>
+    public void CountKept(Item? item, int holders)
     {
         if (!IsLimited || item is null || !MayBeCold(item)) return;
         _changedBytes += holders * item.MemoryBytes;
-        _unnamedBytes += item.MemoryBytes;
+        _keptBytes += item.MemoryBytes;
     }
 
     /// <summary>Returns what a pass over all keys must charge for reading a value, in elements.</summary>
