@@ -73,7 +73,11 @@ public sealed class CheckpointTests : ProcessTestBase
 
         await StartAndCompareAsync(lost);
         var sender = cluster.Others(lost).First(static server => server.LogLinesWith("replaces the file").Length > 0);
-        Assert.Equal(FilesOf(sender, "data-*").Select(Path.GetFileName).Order(), FilesOf(lost, "data-*").Select(Path.GetFileName).Order());
+
+        // The failed transfer may have held the damaged file, which a later cleanup then deletes.
+        await Wait.UntilAsync(() => NamesOf(sender).SetEquals(NamesOf(lost)));
+
+        static HashSet<string?> NamesOf(ServerUnderTest server) => [.. FilesOf(server, "data-*").Select(Path.GetFileName)];
     }
 
     private static string[] FilesOf(ServerUnderTest server, string pattern) => Directory.GetFiles(server.DataDirectory, pattern);
