@@ -27,6 +27,7 @@ internal static class FixtureRecorder
         using (var client = cluster.StartAndConnect(release, "snapshot-after = 1GiB"))
         {
             RecordingWorkload.Fill(client, "log");
+            BeginSecondSegment(cluster, client);
             RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client);
             Corpus.RunScripts(client);
@@ -81,5 +82,11 @@ internal static class FixtureRecorder
                 () => !client.Require("SET", "filler", new string('f', 16 * 1024)).IsNull && Snapshots().Except(before).Any(),
                 "a snapshot is written");
         }
+    }
+
+    private static void BeginSecondSegment(MixedBuildCluster cluster, RawClient client)
+    {
+        while (Directory.GetFiles(cluster[1].DataDirectory, "log-0*.wal").Length < 2)
+            client.Require("SET", "filler", new string('f', 64 * 1024));
     }
 }

@@ -11,6 +11,7 @@ namespace AkkaKv.Compatibility.Tests.Recording;
 internal static class MaintenanceRecorder
 {
     private const string Users = "user default on nopass ~* &* +@all\nuser staged on nopass %R~staged:* &news -@all +get";
+    private const string VamanaOptions = "COMPRESSION LeanVec4x8 GRAPH_MAX_DEGREE 24 TRAINING_THRESHOLD 2048 REDUCE 3";
 
     public static void Record(ServerBuild release, string archive)
     {
@@ -50,6 +51,7 @@ internal static class MaintenanceRecorder
                 FoundAndDissolveDeployment(cluster, client);
             }
 
+            if (usesLevel7) UseLevel7(client);
             Upload(client);
             AbandonArea(client);
 
@@ -136,6 +138,14 @@ internal static class MaintenanceRecorder
         client.Require("XADD", "overflowed", "2-1", "f", "v");
         client.Require("RESTORE", "overflowed", "0", Encoding.Latin1.GetString(client.Require("DUMP", "overflowed").Bytes.Span), "REPLACE");
     }
+
+    /// <summary>Stores every parameter of SVS-VAMANA, and logs a query whose result depends on the default dialect.</summary>
+    private static void UseLevel7(RawClient client) => Corpus.Parse($"""
+        FT.CREATE vamana PREFIX 1 vamana: SCHEMA t TEXT v VECTOR SVS-VAMANA 14 TYPE FLOAT16 DIM 8 DISTANCE_METRIC L2 {VamanaOptions}
+        HSET vamana:1 t apple
+        CONFIG SET search-default-dialect 2
+        EVAL "return redis.call('SET', KEYS[1], redis.call('FT.SEARCH', 'vamana', '-apple pear')[1])" 1 dialect
+        """).ForEach(command => client.Require(command));
 
     /// <summary>Logs a script with the permissions of a user from the configuration, and with the subscribers of its channel.</summary>
     private static void RunScriptInContext(MixedBuildCluster cluster)

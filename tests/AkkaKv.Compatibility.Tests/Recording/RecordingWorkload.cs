@@ -103,6 +103,7 @@ internal static class RecordingWorkload
             client.Require("SELECT", $"{database}");
             FillCollections(client, prefix, size);
             FillModuleTypes(client, prefix, size);
+            FillSuggestionsAndVectors(client, prefix, size);
         }
 
         client.Require(["SADD", Pool, .. Enumerable.Range(0, 2000).Select(static i => $"{i}")]);
@@ -173,7 +174,7 @@ internal static class RecordingWorkload
     /// <summary>Writes a document, filters and sketches, unless the release lacks them. The filters grow sub-filters.</summary>
     private static void FillModuleTypes(RawClient client, string prefix, int size)
     {
-        if (client.Require("COMMAND", "INFO", "JSON.SET").Items is not [{ IsNull: false }]) return;
+        if (!HasCommand(client, "JSON.SET")) return;
         string[] items = ["a", "b", AllBytes, .. Enumerable.Range(0, 4 * size).Select(static i => $"{i % (1 + (i % 7 * 1000))}")];
         client.Require("JSON.SET", $"{prefix}:json", "$", Document(size));
         client.Require("JSON.ARRINSERT", $"{prefix}:json", "$.list", "1", "18446744073709551615");
@@ -187,6 +188,17 @@ internal static class RecordingWorkload
         client.Require("TDIGEST.CREATE", $"{prefix}:digest");
         client.Require(["TDIGEST.ADD", $"{prefix}:digest", .. items[3..]]);
     }
+
+    private static void FillSuggestionsAndVectors(RawClient client, string prefix, int size)
+    {
+        if (!HasCommand(client, "FT.SUGADD")) return;
+        client.RequireAll([.. Enumerable.Range(1, 1 + (size / 4)).SelectMany(i => Corpus.Parse($$"""
+            FT.SUGADD {{prefix}}:suggestions word{{i}} {{i}}.5 {{(i % 2 == 0 ? $"PAYLOAD p{i}" : "")}}
+            VADD {{prefix}}:vectors VALUES 3 {{i}} -1 0.5 v{{i}} {{(i % 2 == 0 ? $"SETATTR {{\"n\":{i}}}" : "")}}
+            """))]);
+    }
+
+    private static bool HasCommand(RawClient client, string name) => client.Require("COMMAND", "INFO", name).Items is [{ IsNull: false }];
 
     private static void FillCollections(RawClient client, string prefix, int size)
     {

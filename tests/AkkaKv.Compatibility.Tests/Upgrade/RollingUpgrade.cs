@@ -40,7 +40,7 @@ internal sealed class RollingUpgrade : IDisposable
         var order = Ids.OrderBy(id => id == leader).ToList();
         Upgrade(order[0]);
         RunCorpus(order[0]);
-        RollBack(order[0], release);
+        RollBack(order[0], release, releasedLevel);
         Upgrade(order[0]);
         KillLeader();
         Upgrade(order[1]);
@@ -55,11 +55,9 @@ internal sealed class RollingUpgrade : IDisposable
 
         foreach (var id in Ids) TakeSnapshot(id, isCheckpoint: true);
         foreach (var id in Ids) _cluster[id].Kill();
-        _cluster.Start(1, release);
-        Wait.For(async () => Assert.NotEqual(0, await _cluster[1].WaitForExitAsync()));
-        Assert.NotEmpty(_cluster[1].LogLinesWith($"level {FeatureLevel.Current}"));
+        if (releasedLevel < FeatureLevel.Current) AssertRefusesData(release);
         foreach (var id in Ids) _cluster.Start(id, ServerBuild.Current);
-        Verify("killed all servers, saw the release refuse a checkpoint, and restarted them");
+        Verify("killed all servers, and restarted them from checkpoints");
         Console.WriteLine("The rolling upgrade passed.");
     }
 
@@ -70,9 +68,16 @@ internal sealed class RollingUpgrade : IDisposable
         Verify($"upgraded server {id}");
     }
 
-    private void RollBack(int id, ServerBuild release)
+    private void AssertRefusesData(ServerBuild release)
     {
-        TakeSnapshot(id, isCheckpoint: false);
+        _cluster.Start(1, release);
+        Wait.For(async () => Assert.NotEqual(0, await _cluster[1].WaitForExitAsync()));
+        Assert.NotEmpty(_cluster[1].LogLinesWith($"level {FeatureLevel.Current}"));
+    }
+
+    private void RollBack(int id, ServerBuild release, int level)
+    {
+        TakeSnapshot(id, isCheckpoint: level >= FeatureLevel.V7);
         _cluster.Stop(id);
         _cluster.Start(id, release);
         Verify($"rolled server {id} back, after it had written a snapshot");
