@@ -9,6 +9,9 @@ on:
 permissions:
   contents: read
 
+env:
+  AKKAKV_TEST_HEAVY: 1
+
 jobs:
   test:
     strategy:

@@ -44,7 +44,7 @@ public sealed class EvictionQueueTests
         Assert.InRange(peak, Max, Max + Lag + 301_000);
     }
 
-    [Fact]
+    [HeavyFact]
     public void Values_of_20_MB_displace_a_million_small_keys()
     {
         var cluster = TestCluster.Running(1, configure: static settings => settings with

@@ -140,7 +140,7 @@ public sealed class IndexMemoryTests
         Assert.InRange(store.Log.State.MemoryBytes - heap.Limit.DataBytes, 0, heap.LimitOf(HeapShare.Indexing));
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData("i", "j")]
     [InlineData("j", "i")]
     public void Index_that_waits_for_room_does_not_displace_a_built_one_at_a_restart(string built, string waiting)

@@ -50,7 +50,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
         server.Check("deleted");
     });
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(AllKinds))]
     public void Large_index_is_counted(string kind) => Measure(server =>
     {

@@ -7,7 +7,7 @@ namespace AkkaKv.Faults.Tests.Membership;
 /// <summary>Tests rules M1 to M10 and the <c>member</c> subcommands with real servers.</summary>
 public sealed class MemberSubcommandTests(ITestOutputHelper output)
 {
-    [Theory]
+    [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Cluster_grows_to_five_and_ends_on_three_new_servers_without_losing_or_doubling_a_write(bool killsLeader) =>

@@ -8,7 +8,7 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>Tests <c>count-received = on</c>, with which a lease holder acknowledges entries before they reach its disk.</summary>
 public sealed class CountReceivedTests(ITestOutputHelper output)
 {
-    [Fact]
+    [HeavyFact]
     public async Task History_is_linearizable_when_lease_holders_acknowledge_before_fsync()
     {
         using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "count-received = on"));

@@ -5,7 +5,7 @@ namespace AkkaKv.Faults.Tests.Shards;
 
 public sealed class ShardJourneyTests(ITestOutputHelper output)
 {
-    [Fact]
+    [HeavyFact]
     public async Task Store_grows_to_three_shards_and_shrinks_to_two_while_leaders_are_killed()
     {
         using var journey = new ShardJourney(new ShardJourneyOptions(ShardJourney.KeysMin) { Pace = Pace.OfTests }, output.WriteLine);

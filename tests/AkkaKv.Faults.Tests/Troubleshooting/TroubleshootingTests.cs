@@ -37,7 +37,7 @@ public sealed class TroubleshootingTests : IDisposable
         Assert.Equal(all, Walks.Keys.SelectMany(static walk => walk.Split(' ')).Union(["healthy"]).Order());
     }
 
-    [SkippableTheory]
+    [HeavyTheory]
     [MemberData(nameof(Conditions))]
     public async Task Printed_advice_leads_to_a_serving_store_with_its_data(string conditions)
     {

@@ -11,7 +11,7 @@ public sealed class FullCacheTests : ProcessTestBase
     private const int ValueBytesMean = 8_000;
     private const int Keys = DataBytes / ValueBytesMean;
 
-    [Fact]
+    [HeavyFact]
     public async Task Server_survives_stalled_backups_and_a_long_value_and_then_returns_the_memory()
     {
         var cluster = NewCluster(1, "max-memory-policy = allkeys-lru, max-value-size = 512MiB, log-segment-size = 64MiB");

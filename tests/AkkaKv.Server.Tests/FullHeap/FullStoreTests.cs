@@ -61,7 +61,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
     private static IEnumerable<ChargeCase> Cases => ChargeCase.All.Where(static one =>
         one.Line != "FLUSHALL" && (LongRun.IsOn || (one.IsEssential && one.Section is "long strings" or "small hashes")));
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(FullStores))]
     public async Task Full_store_survives_its_clients_and_restarts(int heap, string data, bool isTiered)
     {

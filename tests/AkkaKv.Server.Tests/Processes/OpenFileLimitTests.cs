@@ -50,7 +50,7 @@ public sealed class OpenFileLimitTests : ProcessTestBase
         Assert.Equal(Admitted, client.Info("clients", "maxclients"));
     }
 
-    [SkippableTheory]
+    [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Idle_TLS_and_HTTP_connections_leave_what_the_storage_needs(bool isHttp)

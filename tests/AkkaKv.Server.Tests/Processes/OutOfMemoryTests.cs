@@ -13,7 +13,7 @@ public sealed class OutOfMemoryTests : ProcessTestBase
     /// <summary>About 100 MB of small objects from a short log. They leave no room for even the smallest allocation.</summary>
     private const string Script = "for i = 1, 50 do redis.call('HSETEX', ARGV[1] .. ':' .. i, 'EX', 86400, 'FIELDS', 1, 'f', ARGV[2]) end";
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(false, @"Entry \d+ (was being replayed, at the command EVAL/FCALL|had been replayed). The data takes \d\d MiB")]
     [InlineData(true, @"The snapshot at entry \d+ was being loaded, and \d+ MiB of its \d+ MiB were read. Its data needs about")]
     public async Task Start_with_too_little_heap_fails_and_names_a_way_out_that_works(bool hasSnapshot, string expected)

@@ -15,7 +15,7 @@ public sealed class ScaleCommandTests : ProcessTestBase
 
     private readonly ServerPorts _ports = ServerPorts.Free();
 
-    [Fact]
+    [HeavyFact]
     public async Task Members_and_shards_come_and_go_and_their_directories_are_used_again()
     {
         using var timeout = new CancellationTokenSource(6 * Wait.Timeout);
@@ -101,7 +101,7 @@ public sealed class ScaleCommandTests : ProcessTestBase
         Assert.Empty(server.LogLinesWith("restarts as a member"));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Servers_of_a_removed_shard_can_be_restarted_one_at_a_time()
     {
         using var timeout = new CancellationTokenSource(6 * Wait.Timeout);

@@ -44,7 +44,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         }
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(Settings)]
     [InlineData("log-retention = 0")]
     public async Task Salvage_drops_and_names_only_the_keys_whose_values_are_damaged(string settings)

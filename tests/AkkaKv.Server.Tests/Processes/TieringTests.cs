@@ -38,7 +38,7 @@ public sealed class TieringTests : ProcessTestBase
         AssertValues(damaged, firstKey: 3);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task A_rebuild_waits_until_the_sender_has_repaired_a_value_that_nobody_has_read()
     {
         var cluster = NewCluster(3, Settings);
@@ -61,7 +61,7 @@ public sealed class TieringTests : ProcessTestBase
         AssertValues(cluster.Others(wiped).First(static server => server.LogLinesWith("values are damaged").Length > 0), firstKey: 0);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Single_server_keeps_its_other_keys_and_its_checkpoints_while_values_are_unreadable()
     {
         var cluster = NewCluster(1, $"{Settings}, scrub-interval = 24s");

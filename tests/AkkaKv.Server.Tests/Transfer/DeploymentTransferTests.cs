@@ -21,7 +21,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     private List<string> _scripts = [];
     private List<string> _expected = [];
 
-    [Fact]
+    [HeavyFact]
     public async Task Data_is_transferred_between_any_numbers_of_shards()
     {
         await Task.WhenAll(_shards.Append(_plain).Select(store => Own(store).WaitUntilReadyAsync()));

@@ -26,7 +26,7 @@ public sealed class CheckpointSpaceTests
     private bool _interrupts;
     private int _attempts;
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(Keys, 1.5)]
     [InlineData(Keys / 100, 0.3)]
     public void Overwrites_keep_the_files_and_the_writes_within_bounds(int busyKeys, double writtenPerByteMax)

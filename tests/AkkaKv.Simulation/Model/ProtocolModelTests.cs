@@ -71,7 +71,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(result.IsComplete);
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(ProtocolBounds))]
     public void The_protocol_breaks_no_invariant(string owners, string heartbeats, string options)
     {
@@ -81,7 +81,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(result.IsComplete);
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(MutantBounds))]
     public void Search_finds_a_violation_in_each_mutant(int mutant, string owners, string heartbeats, string options)
     {
@@ -101,7 +101,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
     /// <summary>
     /// With durable acknowledgements the log survives a restart, so the lease safely can too. Only option R makes that unsafe.
     /// </summary>
-    [Fact]
+    [HeavyFact]
     public void Lease_that_survives_a_restart_is_harmless_when_only_durable_entries_count()
     {
         var result = Search(Parse(21, "0,1", "2,0", "established restarts=1"));
@@ -110,7 +110,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(result.IsComplete);
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(0)]
     [InlineData(4)]
     [InlineData(8)]
@@ -128,7 +128,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(normal.States <= verbatim.States);
     }
 
-    [Fact]
+    [HeavyFact]
     public void Random_walks_find_no_violation_in_the_protocol_and_one_in_a_mutant()
     {
         var bounds = new Bounds

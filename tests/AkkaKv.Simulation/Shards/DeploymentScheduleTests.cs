@@ -76,7 +76,7 @@ public sealed class DeploymentScheduleTests
         if (mutant.Scenario is not null) RunScenario(1, mutant.Plan, mutant.Scenario);
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Shard_that_is_lost_at_any_moment_can_be_replaced(bool returnsEmpty)

@@ -44,7 +44,7 @@ public sealed class DataHeapTests(ITestOutputHelper output)
             "50000× VADD v VALUES 2 1 % «100:m»%",
         ])];
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Histories))]
     public void Data_takes_little_more_than_its_estimate_also_while_it_is_loaded(string history)
     {

@@ -29,7 +29,7 @@ public sealed class DataTypeTests
     public void Small_values_survive_every_copy(ItemType type) => AssertEveryCopyIsEqual(Filled(type));
 
     /// <summary>A large value spans many pages, chunks and staging records.</summary>
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Types))]
     public void Large_values_survive_every_copy(ItemType type)
     {

@@ -31,7 +31,7 @@ public class RosterModelTests(Xunit.Abstractions.ITestOutputHelper output)
     };
 
     /// <param name="targets">The sets of new voters; null for all.</param>
-    [Theory]
+    [HeavyTheory]
     [InlineData(3, "012", null)]
     [InlineData(3, "0123", null)]
     [InlineData(4, "0", null)]

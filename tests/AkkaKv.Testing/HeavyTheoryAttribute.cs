@@ -1,0 +1,7 @@
+namespace AkkaKv.Testing;
+
+/// <inheritdoc cref="HeavyFactAttribute"/>
+internal sealed class HeavyTheoryAttribute : SkippableTheoryAttribute
+{
+    public HeavyTheoryAttribute() => Skip = HeavyFactAttribute.SkipReason;
+}
