@@ -105,9 +105,10 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
         public Address Address => servers._addresses[id.Ordinal];
 
-        public void Start()
+        public void Start(Action<Server>? beforeActors = null)
         {
             _system = ActorSystem.Create(SystemName, Configuration());
+            beforeActors?.Invoke(this);
             var options = _options = Options();
             KeyValue = _system.ActorOf(KeyValueActor.Props(options), ActorPaths.ReplicaName);
             _leader = _system.ActorOf(LeaderActor.Props(options), ActorPaths.LeaderActorName);

@@ -35,8 +35,7 @@ public sealed class SmallDiskTests
         // All keys are dirty, and another program takes most of the reserve.
         DiskReserve.TryDelete(disk);
         (disk.Inject, disk.CapacityBytes) = (null, disk.UsedBytes + 10_000_000);
-        server.Start();
-        RecordWarnings(server);
+        server.Start(RecordWarnings);
         await Wait.UntilAsync(() => Count("MiB more disk space") > 0, "the missing space is logged");
         await Task.Delay(TimeSpan.FromSeconds(3));
 
@@ -63,8 +62,7 @@ public sealed class SmallDiskTests
         }
 
         small.Disk = new SimulatedFileSystem { CapacityBytes = 30_000_000 };
-        small.Start();
-        RecordWarnings(small);
+        small.Start(RecordWarnings);
         await Wait.UntilAsync(() => Count("MiB of free space") > 0, "the snapshot is refused");
         await CommitAsync(leader, ["DEL", .. Enumerable.Range(2, Keys - 2).Select(static i => $"key{i}")]);
 

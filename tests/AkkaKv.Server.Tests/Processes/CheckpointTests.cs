@@ -34,8 +34,11 @@ public sealed class CheckpointTests : ProcessTestBase
             await StartAndCompareAsync(server);
         }
 
+        // The start repeats the interrupted checkpoint, which replaces files.
         var liveBytes = _model.Sum(static value => value?.Length + 50 ?? 0);
-        Assert.InRange(FilesOf(server, "data-*").Sum(static file => new FileInfo(file).Length), liveBytes / 2, liveBytes * 3);
+        await Wait.UntilAsync(() => DataBytes() is var bytes && bytes >= liveBytes / 2 && bytes <= liveBytes * 3);
+
+        long DataBytes() => FilesOf(server, "data-*").Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
     }
 
     [Fact]
@@ -72,10 +75,10 @@ public sealed class CheckpointTests : ProcessTestBase
         Directory.Delete(lost.DataDirectory, recursive: true);
 
         await StartAndCompareAsync(lost);
-        var sender = cluster.Others(lost).First(static server => server.LogLinesWith("replaces the file").Length > 0);
 
         // The failed transfer may have held the damaged file, which a later cleanup then deletes.
-        await Wait.UntilAsync(() => NamesOf(sender).SetEquals(NamesOf(lost)));
+        await Wait.UntilAsync(() => cluster.Others(lost)
+            .Any(sender => sender.LogLinesWith("replaces the file").Length > 0 && NamesOf(sender).SetEquals(NamesOf(lost))));
 
         static HashSet<string?> NamesOf(ServerUnderTest server) => [.. FilesOf(server, "data-*").Select(Path.GetFileName)];
     }

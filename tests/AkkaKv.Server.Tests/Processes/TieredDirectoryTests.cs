@@ -135,6 +135,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
     private async Task FillAsync()
     {
         await Cluster.StartAllAsync();
+        await Wait.UntilAsync(() => Server.Ask("INFO memory")?.Contains("tiering_active:0", StringComparison.Ordinal) == false);
         Write([.. Enumerable.Range(0, Keys).Select(static key => (string[])["SET", $"key{key}", ValueOf(key)])]);
         Write(["FT.CREATE", "index", "PREFIX", "1", "doc", "SCHEMA", "text", "TEXT"], ["HSET", "doc", "text", ValueOf(Keys)]);
         Write(["BGREWRITEAOF"]);

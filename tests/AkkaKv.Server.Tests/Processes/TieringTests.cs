@@ -23,11 +23,12 @@ public sealed class TieringTests : ProcessTestBase
         await cluster.WaitUntilReadyAsync();
         AssertValues(lost, firstKey: 0);
 
-        await RestartWithDamageAsync(damaged, 0, 1);
+        var files = await RestartWithDamageAsync(damaged, 0, 1);
         Assert.Contains("cannot be read", damaged.Ask("GET key0"));
         await damaged.Process.WaitForOutputAsync("No damaged value is left");
         await Wait.UntilAsync(() => damaged.Ask("GET key1") == other.Ask("GET key1"));
         AssertValues(damaged, firstKey: 0);
+        await Wait.UntilAsync(() => !files.Exists(File.Exists));
 
         // The script has changed another key by the time that it meets the damage.
         await RestartWithDamageAsync(damaged, 2);
@@ -46,6 +47,7 @@ public sealed class TieringTests : ProcessTestBase
         var leader = await cluster.LeaderAsync();
         var (wiped, other) = (cluster.Others(leader).First(), cluster.Others(leader).Last());
         await FillAsync(leader);
+        await other.ExpectAsync($"EXISTS key{Keys - 1}", ":1");
         await CheckpointAsync(other);
 
         // Most of these values are cold. The other follower may be the sender too.
@@ -99,6 +101,7 @@ public sealed class TieringTests : ProcessTestBase
     private static async Task FillAsync(ServerUnderTest server)
     {
         using var client = server.Connect();
+        await Wait.UntilAsync(() => client.Info("memory", "tiering_active") == 1);
         client.RequireAll([.. Enumerable.Range(0, Keys).Select(static key => (string[])["SET", $"key{key}", ValueOf(key)])]);
         await CheckpointAsync(server);
     }
