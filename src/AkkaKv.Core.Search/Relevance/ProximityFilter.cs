@@ -26,7 +26,7 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
     /// <summary>The last position of each part. In order, it is the latest start of a sequence that has reached the part.</summary>
     private readonly long[] _positions = new long[parts.Count];
 
-    private WordAssignment Unordered => field ??= new WordAssignment(_positions, reader.Budget);
+    private WordAssignment Unordered => field ??= new WordAssignment(_positions, reader.Budget, reader.Context.Features);
 
     public List<long> Filter(List<long> ids)
     {

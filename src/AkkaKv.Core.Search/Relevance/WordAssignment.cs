@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Search;
 /// augmenting path in a bipartite matching.
 /// </summary>
 /// <param name="positions">Receives the position of each part's word. It must be negative for a part that has none.</param>
-internal sealed class WordAssignment(long[] positions, WorkBudget budget)
+internal sealed class WordAssignment(long[] positions, WorkBudget budget, Features features)
 {
     private const int Unreached = -2;
     private const int NewWord = -1;
@@ -19,6 +19,9 @@ internal sealed class WordAssignment(long[] positions, WorkBudget budget)
     /// <summary>For each part that the search has reached, the part whose word it could take over.</summary>
     private readonly int[] _sources = [.. positions.Select(static _ => Unreached)];
     private readonly List<int> _reached = [];
+
+    /// <summary>The most parts that any word has matched.</summary>
+    private int _partsMax;
 
     /// <summary>Adds a word after all others, in place of the earliest one that it can make unnecessary.</summary>
     /// <param name="parts">The parts that the word matches; at least one.</param>
@@ -32,10 +35,21 @@ internal sealed class WordAssignment(long[] positions, WorkBudget budget)
         var capacity = matches.Capacity;
         matches.Clear();
         matches.AddRange(parts);
-        budget.Allocate(sizeof(int) * (long)(matches.Capacity - capacity));
+        budget.Allocate(sizeof(int) * (features.HasCorrectedQueries ? RaiseBound(parts.Count) : matches.Capacity - capacity));
         (positions[part], _matches[part]) = (position, matches);
         foreach (var reached in _reached) _sources[reached] = Unreached;
         _reached.Clear();
+    }
+
+    /// <summary>
+    /// Returns the growth of a bound on the capacity of all <see cref="_matches"/>. Their real capacity depends on the order of the
+    /// documents, which differs between servers.
+    /// </summary>
+    private long RaiseBound(int parts)
+    {
+        var added = Math.Max(0, parts - _partsMax);
+        _partsMax += added;
+        return 2L * added * positions.Length;
     }
 
     private int FindEarliest(List<int> parts)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 
 namespace AkkaKv.Core.Tests.Search;
@@ -82,6 +83,30 @@ public sealed class TextSearchTests
             "HSET d w `good verse very`");
 
         Assert.Equal(expected, store.Keys(query, $"SLOP 0 {Unranked}"));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V6, 52, 44)]
+    [InlineData(FeatureLevel.V7, 288, 288)]
+    public void Memory_of_an_unordered_clause_is_the_same_in_any_order_of_documents_from_level_7(int level, long bytes, long reversed)
+    {
+        // The parts that each word of a document matches.
+        List<int>[] first = [[4, 3, 2, 1, 0], [5]], second = [[5, 4, 3, 2, 1, 0]];
+
+        Assert.Equal((bytes, reversed), (MemoryOf(first, second), MemoryOf(second, first)));
+
+        long MemoryOf(params List<int>[][] documents)
+        {
+            var (positions, budget) = (new long[6], WorkBudget.Unlimited());
+            var assignment = new WordAssignment(positions, budget, Features.At(level));
+            foreach (var words in documents)
+            {
+                Array.Fill(positions, -1);
+                foreach (var (position, parts) in words.Index()) assignment.Add(position, parts);
+            }
+
+            return budget.MemoryBytes;
+        }
     }
 
     [Fact]
