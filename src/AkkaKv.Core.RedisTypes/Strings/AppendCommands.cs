@@ -49,6 +49,7 @@ file static class StringPatch
         if (!x.MayEdit(target, length)) return;
         var value = x.Edit(target, length);
         bytes.CopyTo(value[(int)offset..]);
-        x.Reply.Integer(value.Length);
+        x.Keyspace.EndEdit(target, value);
+        x.Reply.Integer(length);
     }
 }

@@ -62,6 +62,7 @@ internal sealed class BitField() : Operation(
         if (!x.MayEdit(target, length)) return;
         var value = x.Edit(target, length);
         for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.Execute(value, x.Reply);
+        x.Keyspace.EndEdit(target, value);
     }
 }
 

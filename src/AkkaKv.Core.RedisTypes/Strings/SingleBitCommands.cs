@@ -38,6 +38,7 @@ internal sealed class SetBit() : Operation(
         ref var current = ref value[(int)index];
         x.Reply.Integer((current & bit) == 0 ? 0 : 1);
         current = (byte)((current & ~bit) | wanted);
+        x.Keyspace.EndEdit(target, value);
     }
 }
 

@@ -15,6 +15,9 @@ public sealed class LockScriptTests
 {
     private static readonly string Claim = LockValue.ClaimOf(Guid.AllBitsSet, new string('x', 1_000));
 
+    /// <summary>Too long for a record.</summary>
+    private static readonly string LongKey = new('k', KeyRecord.KeyBytesMax + 1);
+
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
 
     public static string[] Acquisition(string key) =>
@@ -95,6 +98,44 @@ public sealed class LockScriptTests
         Assert.Equal(0, _log.State.LockBytes);
     }
 
+    /// <summary>The memory limits depend on what is a lock, so a replica that has restarted must agree with the others.</summary>
+    [Theory]
+    [InlineData("17", "APPEND x", true)]
+    [InlineData("17", "SETRANGE 0 2", true)]
+    [InlineData("17", "SETRANGE 0 x", false)]
+    [InlineData("x7", "SETRANGE 0 1", true)]
+    [InlineData("17", "SETBIT 1 1", false)]
+    [InlineData("q7", "SETBIT 1 0", true)]
+    [InlineData("17", "BITFIELD SET u8 0 0", false)]
+    [InlineData("x7", "BITFIELD SET u8 0 49", true)]
+    public void Edited_value_is_a_lock_by_its_new_bytes(string token, string edit, bool isLock)
+    {
+        var words = edit.Split(' ');
+        foreach (var key in new[] { "lock", LongKey })
+        {
+            _log.Do("SET", key, $"{token} {Claim}", "PX", "1000");
+            _log.Do([words[0], key, .. words[1..]]);
+            AssertCountsAsLock(isLock);
+
+            _log.Do("SET", key, $"{token} {Claim}", "PX", "1000");
+            _log.Do(["EVAL", "return redis.call(unpack(ARGV))", "0", words[0], key, .. words[1..]]);
+            AssertCountsAsLock(isLock);
+            _log.Do("DEL", key);
+        }
+    }
+
+    [Theory]
+    [InlineData("17", "x7", false)]
+    [InlineData("x7", "17", true)]
+    public void Value_that_is_overwritten_in_place_is_a_lock_by_its_new_bytes(string token, string newToken, bool isLock)
+    {
+        _log.Do("SET", LongKey, $"{token} {Claim}", "PX", "1000");
+
+        _log.Do("SET", LongKey, $"{newToken} {Claim}", "KEEPTTL");
+
+        AssertCountsAsLock(isLock);
+    }
+
     [Theory]
     [InlineData(0, "EVAL_RO")]
     [InlineData(1, "return redis.call('set', KEYS[1], ARGV[1])")]
@@ -122,6 +163,12 @@ public sealed class LockScriptTests
         Assert.Equal(isLock, LockValue.Matches(TestLog.Bytes(start + new string('x', ownerBytes))));
 
     private static long Acquire(TestLog log) => long.Parse(log.Do(Acquisition("{a}lock")).Trim('"'));
+
+    private void AssertCountsAsLock(bool isLock)
+    {
+        Assert.Equal(isLock, _log.State.LockBytes > 0);
+        Assert.Equal(_log.Copy().State.LockBytes, _log.State.LockBytes);
+    }
 
     private bool FitsReserve(string[] command)
     {

@@ -66,6 +66,7 @@ internal static class ItemPatcher
             edit.Value.CopyTo(value[(int)edit.Position..]);
         }
 
+        keyspace.EndEdit(target, value);
         var edited = keyspace.LookupForWrite(header.Key, timestamp: 0);
         if (edited.Item!.ExpireAt != header.ExpireAt) keyspace.Write(edited, edited.Item, x.Index, header.ExpireAt);
         return true;

@@ -3,7 +3,7 @@ namespace AkkaKv.Core.State;
 /// <summary>
 /// Knows for each key of one <see cref="KeyTable"/> which data file has its current version (rule R37). Every key is in exactly one
 /// <see cref="KeyGroup"/>: that of a file, the dirty keys, or one that a <see cref="TableCapture"/> is moving into new files. A write moves
-/// its key to the dirty ones. This is local state, on which no reply depends.
+/// its key to the dirty ones. This is local state, except for <see cref="SeparableBytes"/>, on which replies depend.
 /// </summary>
 /// <remarks>
 /// The writer and a capture's reader both change places, under <see cref="Gate"/>. The writer takes a key out of its group before it

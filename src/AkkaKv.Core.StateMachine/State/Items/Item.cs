@@ -85,8 +85,8 @@ public abstract class Item
     internal ref int ExpiryPosition => ref _expiryPosition;
 
     /// <summary>
-    /// Whether the item was created with an expiry and a <see cref="LockValue"/>. A change of single bytes does not update this, so
-    /// replicas may disagree, and no applied command may depend on it.
+    /// Whether the item has an expiry and a <see cref="LockValue"/>. Applied commands depend on it through the memory limits, and a load
+    /// derives it from the value, so every write must keep it current.
     /// </summary>
     internal bool IsLock => Header is { IsLock: true };
 

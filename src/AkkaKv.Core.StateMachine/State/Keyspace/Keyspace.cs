@@ -1,4 +1,5 @@
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 
@@ -66,13 +67,15 @@ internal sealed class Keyspace(int number, Databases owner)
     /// <param name="expireAt">The expiry in Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
     public void Write(in WriteTarget target, ReadOnlySpan<byte> value, byte[]? array, LogIndex version, long expireAt)
     {
-        if (RecordHeader.OfString(target.Key.Length, value, version, expireAt) is { Fits: true } header)
+        var header = RecordHeader.OfString(target.Key.Length, value, version, expireAt);
+        if (header.Fits)
         {
             var record = Table.Heap.Allocate(header, target.Key, target.Hash);
             value.CopyTo(record.Record.Value);
             Link(target.Item, record);
         }
-        else if (array is null && target.Item?.ExpireAt == expireAt && TryOverwrite(target.Item, value.Length, version, out var bytes))
+        else if (array is null && target.Item?.ExpireAt == expireAt && target.Item.IsLock == header.IsLock
+            && TryOverwrite(target.Item, value.Length, version, out var bytes))
         {
             value.CopyTo(bytes);
         }
@@ -127,17 +130,26 @@ internal sealed class Keyspace(int number, Databases owner)
 
     /// <summary>
     /// Opens a string value for modification in place, keeping its expiry. The value is copied first if a reader or a rollback needs it, or
-    /// if it outgrows its memory. The span is valid until the next write.
+    /// if it outgrows its memory. The span is valid until the next write. A caller that may edit a lock ends with <see cref="EndEdit"/>.
     /// </summary>
     /// <param name="target">The key.</param>
     /// <param name="length">The new length, at least the old one. Added bytes are zero.</param>
     /// <param name="version">The index of the writing entry.</param>
     public Span<byte> Edit(scoped in WriteTarget target, int length, LogIndex version)
     {
-        var isLock = target.Item is { IsLock: true } old && old.Value.Length == length;
         var expireAt = target.Item?.ExpireAt ?? Item.NoExpiry;
-        var header = new RecordHeader(ItemType.String, version, expireAt, target.Key.Length, length, IsLock: isLock);
+        var header = new RecordHeader(ItemType.String, version, expireAt, target.Key.Length, length);
         return header.Fits ? EditRecord(target, header) : EditLongString(target, header);
+    }
+
+    /// <summary>Stores an edited value again if it was or has become a lock, so that <see cref="Item.IsLock"/> follows its bytes.</summary>
+    /// <param name="target">The argument of <see cref="Edit"/>.</param>
+    /// <param name="value">Its result, which is no longer valid afterwards.</param>
+    public void EndEdit(scoped in WriteTarget target, scoped ReadOnlySpan<byte> value)
+    {
+        if (target.Item is not { ExpireAt: not Item.NoExpiry } old || !(old.IsLock || LockValue.Matches(value))) return;
+        var edited = Table.Find(target.Key, target.Hash, ItemAccess.View)!;
+        Write(new WriteTarget(target.Key, target.Hash, edited), value, array: null, edited.Version, edited.ExpireAt);
     }
 
     /// <summary>Returns the tree writer, set to the collection of a key.</summary>

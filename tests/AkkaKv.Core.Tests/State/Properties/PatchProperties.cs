@@ -4,6 +4,7 @@ using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.Replication;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State;
 
@@ -106,6 +107,20 @@ public sealed class PatchProperties
         Run(unsent);
 
         Assert.EndsWith("'{a}busy' in database 0 does not match its patch", Append(_target, Encode(Current, Current)));
+    }
+
+    [Fact]
+    public void Lock_that_a_patch_extends_stays_a_lock()
+    {
+        _source.Do("SET", BusyKey.Name, $"17 {LockValue.ClaimOf(Guid.Empty, "owner")}", "PX", "5000");
+        var sent = Current;
+        Begin(sent);
+        Run("APPEND {a}busy s");
+
+        Append(_target, Encode(sent, Current));
+
+        Assert.Equal(Describe(Current), Describe(StagedIn(_target)));
+        Assert.True(StagedIn(_target)!.IsLock);
     }
 
     [Fact]
