@@ -22,7 +22,7 @@ internal static class FeatureLevel
     /// <summary>The level of release 0.3.0.</summary>
     public const int V6 = 6;
 
-    /// <summary>The level of release 0.4.0. Its features may change until that is released.</summary>
+    /// <summary>The level of release 0.4.0.</summary>
     public const int V7 = 7;
 
     /// <summary>The highest level that this build supports.</summary>
