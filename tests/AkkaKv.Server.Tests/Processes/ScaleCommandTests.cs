@@ -96,7 +96,7 @@ public sealed class ScaleCommandTests : ProcessTestBase
 
         server.Start("--join", peer.Address);
 
-        await server.Process.EventuallyAsync(() => server.LogLinesWith("Clients can connect").Length == 2, "the server starts again");
+        await server.Process.WaitForOutputAsync("waits to be added again"); // The ports of the first start are closed by then.
         await server.ExpectAsync("PING", "+PONG");
         Assert.Empty(server.LogLinesWith("restarts as a member"));
     }
