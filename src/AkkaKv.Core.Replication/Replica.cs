@@ -134,6 +134,7 @@ internal sealed class Replica : IReplicaView
         _snapshots.OnTaken(recovered.Snapshot);
         _divergence.OnState(State);
         UpdateRosters();
+        UpdateHeapShares(clock.Now);
         _status.Start();
     }
 
@@ -364,10 +365,8 @@ internal sealed class Replica : IReplicaView
         if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, Unloadable);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
-        if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, DataBytes);
+        if (!IsExecutingLargeWork) UpdateHeapShares(now);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
-        if (!IsExecutingLargeWork && _memory.UseAt(State, now) is var use)
-            State.Derived.SetLimits(State, _settings.Heap, new MemoryLimit(use.Max, use.Policy), use.Heap);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
@@ -492,6 +491,7 @@ internal sealed class Replica : IReplicaView
 
         _follower.MarkPendingIn(state);
         ReplaceState(state);
+        UpdateHeapShares(_clock.Now);
         StopServingIfDiverged();
         AdvanceCommit();
     }
@@ -816,6 +816,14 @@ internal sealed class Replica : IReplicaView
         if (!_applier.TryApply(Committed, _onEntryApplied)) return;
         _clients.Reads.OnApplied(State);
         if (IsExecutingLargeWork) _clients.Reads.Executing = Applied.Next;
+    }
+
+    /// <summary>Until this is called for a state, its derived state has no memory limit.</summary>
+    private void UpdateHeapShares(Instant now)
+    {
+        _settings.Heap.Report(HeapShare.Data, DataBytes);
+        var use = _memory.UseAt(State, now);
+        State.Derived.SetLimits(State, _settings.Heap, new MemoryLimit(use.Max, use.Policy), use.Heap);
     }
 
     private void UpdateRosters()

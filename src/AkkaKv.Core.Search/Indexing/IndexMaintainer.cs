@@ -46,6 +46,15 @@ internal class IndexMaintainer : DerivedState
     /// <summary>What <see cref="Room"/> follows from; null if it has been set directly.</summary>
     private (KeyValueState State, HeapTable Heap, MemoryLimit Limit, HeapLimit Smallest, long Bytes)? _limits;
 
+    /// <summary>
+    /// While an entry's commands run, the <see cref="IndexRoom.All"/> before them. What they delete makes no room yet, because it may be
+    /// kept for a rollback, and until the end of its command in any case.
+    /// </summary>
+    private long _roomAtStart = long.MaxValue;
+
+    /// <summary>The memory of the documents that the entry's commands have moved from the table to a backlog without a copy.</summary>
+    private long _movedBytes;
+
     private IndexUsage _usage;
     private long _memoryBytes;
     private long _expectedBytes;
@@ -157,6 +166,8 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The memory that counts against <see cref="Room"/>: the contents, and any working memory beyond its heap share.</summary>
     private long ClaimedBytes => _usage.MemoryBytes + Math.Max(0, WorkingBytes - Workspace.BytesMax);
 
+    private bool ExceedsRoom => ClaimedBytes > Room.All || ClaimedBytes - _movedBytes > _roomAtStart;
+
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
     public override long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
@@ -190,6 +201,8 @@ internal class IndexMaintainer : DerivedState
         if (!Catalog.IsPublished) Refresh();
         Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
+        if (Catalog.All.Count > 0) UpdateRoom();
+        (_roomAtStart, _movedBytes) = (Room.All, 0);
     }
 
     public override long TakeCharges() => Charges.TakeCharges();
@@ -197,6 +210,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Adds the work that no query of the entry was charged for to the <see cref="Debt"/>. No rollback can undo that.</summary>
     public override void EndCommands(Entry entry)
     {
+        _roomAtStart = long.MaxValue;
         if (Charges.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
             _databases.StoreTable(IndexDebt.Table, Debt.Add(weight, entry.Index).Content, entry.Index, entry.Timestamp);
     }
@@ -303,8 +317,9 @@ internal class IndexMaintainer : DerivedState
         if (_usage.WorkingBytes > Workspace.BytesMax && (!index.OnlyGrows || index.WouldLoad(old)) && LacksRoom()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
-        if (old is not null && index.Withdrawn is { } versions) Readers.OnChanging(versions, old);
         Recount(index, before);
+        if (old is not null && index.KeepsWithoutCopy(old))
+            _movedBytes += Math.Min(old.MemoryBytes, index.Usage.WorkingBytes - before.WorkingBytes);
         if (index.HasBacklog) Schedule(index);
     }
 
@@ -344,7 +359,7 @@ internal class IndexMaintainer : DerivedState
     private bool LacksRoom()
     {
         if (ClaimedBytes > Room.All) UpdateRoom();
-        return ClaimedBytes > Room.All;
+        return ExceedsRoom;
     }
 
     private void EndWork()
@@ -494,7 +509,7 @@ internal class IndexMaintainer : DerivedState
         var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept && !index.IsEmpty);
         var ordered = others.OrderBy(Charges.IsQueried).ThenByDescending(static one => one.UsesFile);
         foreach (var index in ordered.ThenByDescending(static one => one.Usage.TotalBytes))
-            if (ClaimedBytes > Room.All) Discard(index);
+            if (ExceedsRoom) Discard(index);
     }
 
     /// <summary>Does one slice of some work, and subtracts it.</summary>
@@ -511,6 +526,7 @@ internal class IndexMaintainer : DerivedState
     private void Recount(LiveIndex index, in IndexUsage before)
     {
         var after = index.Usage;
+        if (after.WorkingBytes < before.WorkingBytes) _movedBytes = Math.Max(0, _movedBytes - before.WorkingBytes + after.WorkingBytes);
         if (before.HiddenBytes == 0 && after.HiddenBytes > 0) _hiding.Add(index);
         if (before.HiddenBytes > 0 && after.HiddenBytes == 0) _hiding.Remove(index);
         SetUsage(_usage.Replace(before, after));

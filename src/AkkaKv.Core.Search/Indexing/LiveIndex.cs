@@ -196,8 +196,11 @@ internal sealed class LiveIndex
         return Withdrawn is not null;
     }
 
-    /// <summary>Returns true if the queue would take new memory for an old document, instead of keeping what the table frees.</summary>
+    /// <summary>Returns true if the queue would read an old document from the disk.</summary>
     public bool WouldLoad(Item? old) => old is not null && HasPassed(old.Hash) && Table.Heap.StubOf(old) is not null;
+
+    /// <summary>Returns true if the queue would keep an old document itself. It copies a record, and loads a cold value.</summary>
+    public bool KeepsWithoutCopy(Item old) => old.Location.Address.IsObject && Table.Heap.StubOf(old) is null;
 
     /// <summary>Notes that a key with one of the prefixes is about to change. An item is null if the key has no document.</summary>
     /// <param name="isRemoved">True if the key expires or is evicted.</param>
@@ -215,7 +218,7 @@ internal sealed class LiveIndex
             }
         }
 
-        if (old is not null && HasReaders) Withdrawn!.OnChanging(old, previous);
+        if (old is not null && HasReaders) _readers.Keep(Withdrawn!, old, previous);
     }
 
     /// <summary>Works off the queue, until it is empty or the work is used up.</summary>

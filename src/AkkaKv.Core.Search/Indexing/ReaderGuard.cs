@@ -40,14 +40,17 @@ internal sealed class ReaderGuard(Databases databases)
     }
 
     /// <summary>
-    /// Called when the readers of an index may have kept a document. A cold one takes new memory, and one command can change any number of
-    /// them, so it counts in full until the next <see cref="Check"/>.
+    /// Keeps a document that is about to change for the readers of an index. One command can change any number of them, so the limit cannot
+    /// wait for the next <see cref="Check"/>, except for as many as the backlog keeps in its own share anyway.
     /// </summary>
-    public void OnChanging(WithdrawnVersions versions, Item old)
+    /// <inheritdoc cref="WithdrawnVersions.OnChanging" path="/param"/>
+    public void Keep(WithdrawnVersions versions, Item old, CollectionItem? pinned)
     {
-        if (versions.Table.Heap.StubOf(old) is null) return;
-        while (_claim.BytesLeft < 0 && !versions.IsEmpty) versions.ReleaseOldest();
-        if (!versions.IsEmpty) _claim.Bytes += old.MemoryBytes;
+        var before = versions.DocumentBytes;
+        var bytesMax = before + _claim.BytesLeft + _claim.Heap.LimitOf(HeapShare.Indexing);
+        while (versions.DocumentBytes > bytesMax && !versions.IsEmpty) versions.ReleaseOldest();
+        versions.OnChanging(old, pinned);
+        _claim.Bytes += versions.DocumentBytes - before;
     }
 
     private void Measure(bool isExact)

@@ -20,13 +20,15 @@ internal sealed class WithdrawnVersions(KeyTable table)
 
     /// <summary>The large documents whose keys have been written since they were measured.</summary>
     private readonly List<SupersededDocument> _stale = [];
-    private long _documentBytes;
 
     public KeyTable Table => table;
 
     public bool IsEmpty => _versions.Count == 0;
 
-    public long Bytes => _documentBytes + _versions.Sum(static withdrawn => withdrawn.Pages.Bytes);
+    /// <summary>The part of <see cref="Bytes"/> for documents. Copies count at once, and others from the next measurement.</summary>
+    public long DocumentBytes { get; private set; }
+
+    public long Bytes => DocumentBytes + _versions.Sum(static withdrawn => withdrawn.Pages.Bytes);
 
     public void Add(IndexVersion version) => _versions.Add(new Withdrawn(version));
 
@@ -47,10 +49,10 @@ internal sealed class WithdrawnVersions(KeyTable table)
 
             // An index pins its documents, so one that has been edited in place is in no version.
             if (!(pinned ??= LiveIndex.Pin(table, old)).Ownership.TryPin()) return;
-            added ??= NewDocument(pinned);
+            added ??= NewDocument(pinned, isCold: table.Heap.StubOf(old) is not null);
             version.Keep(added);
             added.Holders++;
-            _documentBytes += HolderBytes;
+            DocumentBytes += HolderBytes;
         }
     }
 
@@ -101,11 +103,11 @@ internal sealed class WithdrawnVersions(KeyTable table)
         _stale.Clear();
     }
 
-    /// <summary>A small document is a copy. A large one shares most of its pages with its successor, so it must be compared.</summary>
-    private SupersededDocument NewDocument(CollectionItem document)
+    /// <summary>A small or cold document is a copy. Any other shares most pages with its successor, so it must be compared.</summary>
+    private SupersededDocument NewDocument(CollectionItem document, bool isCold)
     {
         var added = new SupersededDocument(document);
-        if (document.Elements.Bytes <= Page.OnlyPageBytesMax) SetBytes(added, KeyQueue.BytesOf(document));
+        if (isCold || document.Elements.Bytes <= Page.OnlyPageBytesMax) SetBytes(added, KeyQueue.BytesOf(document));
         else MarkStale(added);
         return added;
     }
@@ -119,7 +121,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
     }
 
     private void SetBytes(SupersededDocument kept, long bytes) =>
-        (_documentBytes, kept.Bytes) = (_documentBytes + bytes - kept.Bytes, bytes);
+        (DocumentBytes, kept.Bytes) = (DocumentBytes + bytes - kept.Bytes, bytes);
 
     private void Release(int position)
     {
@@ -127,7 +129,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
         foreach (var kept in released.Version.Parts!.Superseded.Values)
         {
             Invariant.Holds(kept.Holders > 0);
-            _documentBytes -= HolderBytes;
+            DocumentBytes -= HolderBytes;
             if (--kept.Holders == 0) SetBytes(kept, 0);
         }
 

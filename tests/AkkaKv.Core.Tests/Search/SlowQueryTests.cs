@@ -64,10 +64,12 @@ public sealed class SlowQueryTests
         Assert.All(later, query => Assert.Equal(expected, query()));
     }
 
-    [Fact]
-    public void Query_ends_within_the_command_that_deletes_more_cold_documents_than_it_may_keep()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Query_ends_within_the_command_that_deletes_more_documents_than_it_may_keep(bool isCold)
     {
-        _store.Log.Disk = new ColdDisk();
+        if (isCold) _store.Log.Disk = new ColdDisk();
         _store.Do("SET other 1");
         using var index = IndexSnapshot.Open(_store.Log.State, "i"u8);
         var isReleased = false;

@@ -83,6 +83,13 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
             [.. ForEach(items / 8, "EXPIRE", "86400"), ["DEL", .. Enumerable.Range(0, items * 3 / 4).Select(static item => $"k{item}")]],
     };
 
+    /// <summary>Each fits into a record.</summary>
+    public static Ballast Notes { get; } = new("notes", "redis.call('HSET', 'k' .. i, 'kind', 'a', 'text', string.rep('t', 3500))", 50)
+    {
+        Database = 0,
+        Setup = ["FT.CREATE all PREFIX 1 k SCHEMA kind TAG"],
+    };
+
     public static Ballast[] All { get; } = [Strings, Hashes, Collections, Events, Articles, Attachments];
 
     /// <summary>Indexes exist only in database 0, which the cases of the commands empty.</summary>

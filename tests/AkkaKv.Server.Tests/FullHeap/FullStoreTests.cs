@@ -124,6 +124,27 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         store.AssertNoFaults();
     }
 
+    /// <summary>The index needs a copy of each document, while the script keeps all of them for a rollback.</summary>
+    [HeavyTheory]
+    [InlineData(SmallHeap, false)]
+    [InlineData(TinyHeap, true)]
+    public async Task Full_store_survives_the_deletion_of_all_documents(int heap, bool isTiered)
+    {
+        // The query builds the index during a replay too.
+        const string Script = "redis.pcall('FT.SEARCH', 'all', '*') for i = 0, ARGV[1] - 1 do redis.call('DEL', 'k' .. i) end";
+        var store = await StartAsync(heap, isCache: false, isWeighted: false, isTiered);
+        await store.FillAsync(Ballast.Notes);
+
+        await store.StepAsync("a script deletes all documents", async () =>
+        {
+            await new Traffic([["EVAL", Script, "0", $"{store.Items}"]]).SendAsync(store.First);
+            await store.First.Process.EventuallyAsync(() => store.First.Ask("DBSIZE") == ":1", "the documents are deleted");
+        });
+        await store.StepAsync("a restart", store.RestartAsync);
+
+        store.AssertNoFaults();
+    }
+
     private static TheoryData<int, string, bool> RowsOf(IEnumerable<string> names)
     {
         var rows = new TheoryData<int, string, bool>();

@@ -30,6 +30,9 @@ internal sealed class LoadBudget
     /// <summary>The part of the data's share that the derived state leaves to the keys.</summary>
     private long _filledBytes;
 
+    /// <summary>The <see cref="ResidentBytesOf"/> when the entry began; 0 without logged limits.</summary>
+    private long _bytesAtStart;
+
     /// <summary>True if all servers have tiering.</summary>
     public bool IsLimited => _bytesMax != long.MaxValue;
 
@@ -39,20 +42,25 @@ internal sealed class LoadBudget
     /// <summary>True if the entry has changed more indexed documents than fit into a command's memory, beyond any single value.</summary>
     public bool IsOverdrawn => (_keptBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
 
-    public void BeginEntry(LogIndex entry, MemoryLimits? limits)
+    public void BeginEntry(LogIndex entry, MemoryLimits? limits, Databases databases, Features features)
     {
-        (_entry, _bytesMax, _changedBytes, _keptBytes) = (entry, long.MaxValue, 0, 0);
+        (_entry, _bytesMax, _changedBytes, _keptBytes, _bytesAtStart) = (entry, long.MaxValue, 0, 0, 0);
         if (limits is { Servers: { IsTiered: true, Heap: var heap }, LocalBytes: var local })
             (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
+        if (limits is not null) _bytesAtStart = ResidentBytesOf(databases, features);
     }
 
     public void EndEntry() => _recent.Clear();
 
-    /// <summary>Returns the memory that the keys may have on the smallest server. No value can be dropped during an entry.</summary>
+    /// <summary>
+    /// Returns the memory that the keys may have on the smallest server. It never falls below that at the start of the entry, because no
+    /// value can be dropped meanwhile, and a deleted one may be kept for a rollback.
+    /// </summary>
     public long ResidentBytesOf(Databases databases, Features features)
     {
         var bytes = databases.Memory.At(features);
-        return IsLimited ? Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes)) : bytes;
+        if (IsLimited) bytes = Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes));
+        return Math.Max(bytes, _bytesAtStart);
     }
 
     /// <summary>Returns true if a table has cold values, or if all servers have tiering.</summary>
