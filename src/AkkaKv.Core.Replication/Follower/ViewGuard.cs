@@ -45,6 +45,9 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
 
     private bool IsExceeded => LeftBytes < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
 
+    /// <summary>What each reader may add until the next check. Together they may exceed the share by the memory of a command.</summary>
+    private long RoomOfEach => (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
+
     /// <summary>Forgets the readers that have ended, and takes over the new ones of a state. An entry may be running meanwhile.</summary>
     public void Collect(KeyValueState state)
     {
@@ -58,7 +61,11 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         while (state.NewReaders.TryDequeue(out var reader))
         {
             reader.IsAwaited = reader.IsOwnSnapshot && AwaitsNextSnapshot;
-            if (reader.IsOwnSnapshot || !reader.HasEnded) _readers.Add(reader);
+            if (reader is { IsOwnSnapshot: false, HasEnded: true }) continue;
+            _readers.Add(reader);
+
+            // A read can begin between the last check and a large entry.
+            reader.RetainedBytesMax = RoomOfEach;
         }
     }
 
@@ -83,11 +90,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         }
 
         _waitingSince = null;
-        if (_readers.Count == 0) return false;
-
-        // The entries until the next check may exceed the share by the memory of a command.
-        var room = (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
-        foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + room;
+        foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + RoomOfEach;
         return false;
     }
 

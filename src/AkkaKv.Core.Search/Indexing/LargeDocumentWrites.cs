@@ -38,7 +38,7 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
     /// </summary>
     public void Preserve(KeyTable table, CollectionItem document)
     {
-        if (!_originals.ContainsKey(new DocumentKey(table, document.Hash, document.KeyArray))) document.Pin();
+        if (!loads.IsOverdrawn && !_originals.ContainsKey(new DocumentKey(table, document.Hash, document.KeyArray))) document.Pin();
     }
 
     /// <summary>Notes that a key is about to change. Returns false, and notes nothing, if both versions are small.</summary>
@@ -46,6 +46,9 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
     {
         if ((AsLarge(old) ?? AsLarge(item)) is not { } large) return false;
         WorstWeight = Math.Min(IndexDebt.Max, WorstWeight + worstWeight);
+
+        // Nothing will be compared, and the keys of all cold documents might not fit into memory.
+        if (loads.IsOverdrawn) return true;
         var key = new DocumentKey(table, large.Hash, large.KeyArray!);
         ref var original = ref CollectionsMarshal.GetValueRefOrAddDefault(_originals, key, out var exists);
         if (!exists && PrefixRouter.IsDocument(old))

@@ -33,36 +33,46 @@ internal sealed class ReaderGuard(Databases databases)
         Measure(isExact: true);
         while (_claim.BytesLeft < 0)
         {
-            var largest = _indexes.MaxBy(index => index.Withdrawn!.Bytes + BytesOf(index.Withdrawn.Table))!;
-            largest.Withdrawn!.ReleaseOldest();
+            ReleaseOldest();
             Measure(isExact: true);
         }
     }
 
     /// <summary>
     /// Keeps a document that is about to change for the readers of an index. One command can change any number of them, so the limit cannot
-    /// wait for the next <see cref="Check"/>, except for as many as the backlog keeps in its own share anyway.
+    /// wait for the next <see cref="Check"/>, except for as many as the backlogs keep in their own share anyway.
     /// </summary>
-    /// <inheritdoc cref="WithdrawnVersions.OnChanging" path="/param"/>
+    /// <param name="pinned">The same document, if the caller has pinned it.</param>
     public void Keep(WithdrawnVersions versions, Item old, CollectionItem? pinned)
     {
-        var before = versions.DocumentBytes;
-        var bytesMax = before + _claim.BytesLeft + _claim.Heap.LimitOf(HeapShare.Indexing);
-        while (versions.DocumentBytes > bytesMax && !versions.IsEmpty) versions.ReleaseOldest();
-        versions.OnChanging(old, pinned);
-        _claim.Bytes += versions.DocumentBytes - before;
+        var leftMin = -_claim.Heap.LimitOf(HeapShare.Indexing);
+        while (_claim.BytesLeft < leftMin)
+        {
+            ReleaseUnread();
+            Count();
+            if (_claim.BytesLeft < leftMin) ReleaseOldest();
+        }
+
+        _claim.Bytes += versions.OnChanging(old, pinned);
     }
+
+    private void ReleaseUnread() => _indexes.RemoveAll(static index => !index.KeepWithdrawn());
+
+    /// <summary>Ends the oldest queries of the index whose queries keep the most.</summary>
+    private void ReleaseOldest() =>
+        _indexes.Select(static index => index.Withdrawn!).MaxBy(versions => versions.Bytes + BytesOf(versions.Table))!.ReleaseOldest();
 
     private void Measure(bool isExact)
     {
-        _indexes.RemoveAll(static index => !index.KeepWithdrawn());
-        var (bytes, hasOldTable) = (0L, false);
-        foreach (var index in _indexes)
-        {
-            index.Withdrawn!.Measure(index.Content, isExact, isTiered: databases.Loads.IsLimited);
-            (bytes, hasOldTable) = (bytes + index.Withdrawn.Bytes, hasOldTable || index.IsDropped);
-        }
+        ReleaseUnread();
+        foreach (var index in _indexes) index.Withdrawn!.Measure(index.Content, isExact, isTiered: databases.Loads.IsLimited);
+        Count();
+    }
 
+    private void Count()
+    {
+        var (bytes, hasOldTable) = (0L, false);
+        foreach (var index in _indexes) (bytes, hasOldTable) = (bytes + index.Withdrawn!.Bytes, hasOldTable || index.IsDropped);
         _claim.Bytes = bytes + (hasOldTable ? _indexes.Select(static index => index.Withdrawn!.Table).Distinct().Sum(BytesOf) : 0);
     }
 

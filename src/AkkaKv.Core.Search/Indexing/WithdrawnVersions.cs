@@ -20,22 +20,22 @@ internal sealed class WithdrawnVersions(KeyTable table)
 
     /// <summary>The large documents whose keys have been written since they were measured.</summary>
     private readonly List<SupersededDocument> _stale = [];
+    private long _documentBytes;
 
     public KeyTable Table => table;
 
     public bool IsEmpty => _versions.Count == 0;
 
-    /// <summary>The part of <see cref="Bytes"/> for documents. Copies count at once, and others from the next measurement.</summary>
-    public long DocumentBytes { get; private set; }
-
-    public long Bytes => DocumentBytes + _versions.Sum(static withdrawn => withdrawn.Pages.Bytes);
+    public long Bytes => _documentBytes + _versions.Sum(static withdrawn => withdrawn.Pages.Bytes);
 
     public void Add(IndexVersion version) => _versions.Add(new Withdrawn(version));
 
     /// <summary>Keeps a document that is about to change, for the versions that have no older one for its key.</summary>
     /// <param name="pinned">The same document, if the caller has pinned it.</param>
-    public void OnChanging(Item old, CollectionItem? pinned)
+    /// <returns>The growth of <see cref="Bytes"/>. A copy counts at once, and any other document from the next measurement.</returns>
+    public long OnChanging(Item old, CollectionItem? pinned)
     {
+        var before = _documentBytes;
         var key = pinned?.KeyArray ?? old.Key.ToArray();
         SupersededDocument? added = null;
         for (var i = _versions.Count - 1; i >= 0; i--)
@@ -48,12 +48,14 @@ internal sealed class WithdrawnVersions(KeyTable table)
             }
 
             // An index pins its documents, so one that has been edited in place is in no version.
-            if (!(pinned ??= LiveIndex.Pin(table, old)).Ownership.TryPin()) return;
+            if (!(pinned ??= LiveIndex.Pin(table, old)).Ownership.TryPin()) break;
             added ??= NewDocument(pinned, isCold: table.Heap.StubOf(old) is not null);
             version.Keep(added);
             added.Holders++;
-            DocumentBytes += HolderBytes;
+            _documentBytes += HolderBytes;
         }
+
+        return _documentBytes - before;
     }
 
     /// <summary>Notes indexing work, which has replaced pages of the newest version.</summary>
@@ -121,7 +123,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
     }
 
     private void SetBytes(SupersededDocument kept, long bytes) =>
-        (DocumentBytes, kept.Bytes) = (DocumentBytes + bytes - kept.Bytes, bytes);
+        (_documentBytes, kept.Bytes) = (_documentBytes + bytes - kept.Bytes, bytes);
 
     private void Release(int position)
     {
@@ -129,7 +131,7 @@ internal sealed class WithdrawnVersions(KeyTable table)
         foreach (var kept in released.Version.Parts!.Superseded.Values)
         {
             Invariant.Holds(kept.Holders > 0);
-            DocumentBytes -= HolderBytes;
+            _documentBytes -= HolderBytes;
             if (--kept.Holders == 0) SetBytes(kept, 0);
         }
 

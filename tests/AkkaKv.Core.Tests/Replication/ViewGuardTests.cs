@@ -50,12 +50,15 @@ public sealed class ViewGuardTests
         Assert.Equal(0, Used);
     }
 
-    [Fact]
-    public void One_deletion_of_many_records_copies_no_more_than_the_share_and_the_memory_of_a_command()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void One_deletion_of_many_records_copies_no_more_than_the_share_and_the_memory_of_a_command(bool isChecked)
     {
         SetKeys(2 * Keys);
         using var view = _log.State.OpenView();
-        _guard.Check(_log.State);
+        if (isChecked) _guard.Check(_log.State);
+        else _guard.Collect(_log.State);
 
         _log.Do(["DEL", .. Enumerable.Range(0, 2 * Keys).Select(static key => $"k{key}")]);
 

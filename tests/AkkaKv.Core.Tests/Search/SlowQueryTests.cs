@@ -81,6 +81,24 @@ public sealed class SlowQueryTests
     }
 
     [Fact]
+    public void Deletion_ends_the_query_that_keeps_the_most_and_spares_that_of_its_own_index()
+    {
+        string[] keys = [.. Enumerable.Range(0, 50).Select(static key => $"other{key}")];
+        _store.Do("FT.CREATE other PREFIX 1 other SCHEMA n NUMERIC");
+        foreach (var key in keys) _store.Do($"HSET {key} n 1 pad {new string('x', 3_500)}");
+        _store.Fill(partBytes: 115_000);
+        _store.Settle();
+        var slow = _store.Begin(Query);
+        Write(..78);
+        var quick = _store.Begin(SearchStore.Split("FT.SEARCH other * LIMIT 0 0"));
+
+        _store.Do(["DEL", .. keys]);
+
+        Assert.Contains(Ended, slow());
+        Assert.Equal("[50]", quick());
+    }
+
+    [Fact]
     public void Large_document_counts_with_the_pages_that_have_changed()
     {
         var fields = Enumerable.Range(0, 100).Select(static field => $"f{field}").ToList();

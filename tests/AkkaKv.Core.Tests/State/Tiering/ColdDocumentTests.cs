@@ -35,6 +35,23 @@ public sealed class ColdDocumentTests
         Assert.Equal(0, _disk.Values.Reads);
     }
 
+    [Fact]
+    public void The_estimate_of_indexing_work_keeps_no_keys_once_they_are_too_many_to_compare()
+    {
+        Fill();
+        var stubs = Array.ConvertAll(Keys, key => _log.State.Peek(TestLog.Bytes(key), 0, ItemAccess.View));
+        var (table, loads) = (_log.State.TableOf(0)!, new LoadBudget());
+        loads.BeginEntry(_log.State.AppliedIndex, Tiered, new Databases(ClusterId.None), _log.State.Features);
+        foreach (var stub in stubs) loads.CountKept(stub, holders: 1);
+        var writes = new LargeDocumentWrites(loads);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        foreach (var stub in stubs) writes.TryAdd(table, stub, item: null, worstWeight: 1);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Count * sizeof(long));
+        Assert.Equal(Count, writes.Measure(_log.State.AppliedIndex, isLarge: true));
+    }
+
     [Theory]
     [InlineData("DEL #", 0)]
     [InlineData("COPY source # DB 0 REPLACE", 1)]
