@@ -47,7 +47,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { 29, "0", "2", $"established revokes=1 {ShortLease}" },
     };
 
-    /// <summary>Bounds that together cover every kind of fault, and are small enough for every test run.</summary>
+    /// <summary>Bounds that together cover every kind of fault, and are small enough for the heavy tests.</summary>
     public static TheoryData<string, string, string> ProtocolBounds => new()
     {
         { "0,1", "2,1", "established reads=1" },
