@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
@@ -124,6 +125,36 @@ public sealed class UploadTests
         cluster.Run(2000);
         Assert.InRange(state.MemoryBytes, 0, MiB);
         Assert.Equal("(none)", cluster.LocalGet(0, "long"));
+    }
+
+    /// <summary>The reply ends the client's reservation, so the next long request may take that memory.</summary>
+    [Fact]
+    public void A_refused_upload_frees_its_request_while_chunks_are_in_flight()
+    {
+        var (cluster, reply) = (TestCluster.Running(), new TestReply());
+        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { Requests.Length: > MiB };
+        var request = Submit(cluster.Servers[1].Replica!, reply);
+        cluster.Run(100);
+
+        reply.IsWithdrawn = true;
+        cluster.Run(1000);
+        GC.Collect();
+
+        Assert.Equal((ReplyStatus.Killed, false), (reply.Status, request.IsAlive));
+        cluster.Drops = static (_, _) => false;
+        var next = cluster.Put(1, "next", Value);
+        cluster.Run(3000);
+        Assert.Equal(("+OK\r\n", "(none)"), (TextOf(next), cluster.LocalGet(0, "long")));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Submit(Replica replica, TestReply reply)
+        {
+            var writer = new OperationWriter();
+            writer.Add("SET", "long", Value);
+            var bytes = writer.Written.ToArray();
+            replica.Submit(new ClientRequest(bytes, 1, reply));
+            return new WeakReference(bytes);
+        }
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
@@ -31,30 +32,33 @@ internal sealed class OutgoingUpload(
     /// <summary>True if a chunk has overtaken an earlier one and was rejected. The later chunks in flight will be rejected too.</summary>
     private bool _isOutOfOrder;
 
-    public ClientRequest Request => request;
+    /// <summary>The client's request. It is dropped with the reply, which ends the reservation of its memory.</summary>
+    public ClientRequest? Request { get; private set; } = request;
 
     /// <summary>True once <see cref="Next"/> has returned the commit. Until then the command cannot take effect.</summary>
     public bool IsCommitting { get; private set; }
 
     /// <summary>True once the client has its reply.</summary>
-    public bool IsAnswered { get; private set; }
+    [MemberNotNullWhen(false, nameof(Request))]
+    public bool IsAnswered => Request is null;
 
     /// <summary>True if the next upload may begin. A first chunk that is still in flight would replace its buffer.</summary>
     public bool IsFinished => IsAnswered && _inFlight.Count == 0;
 
     /// <summary>True if <see cref="Next"/> may be called.</summary>
     public bool HasNext => !IsAnswered
-        && (_inFlight.Count == 0 || (_inFlight.Count < ChunksInFlightMax && _offset < request.Commands.Length && !_isOutOfOrder));
+        && (_inFlight.Count == 0 || (_inFlight.Count < ChunksInFlightMax && _offset < Request.Commands.Length && !_isOutOfOrder));
 
     /// <summary>Returns the next chunk or the commit.</summary>
     public ClientRequest Next()
     {
+        var (commands, sink) = (Request!.Commands, Request.Sink);
         if (_inFlight.Count == 0) (_offset, _isOutOfOrder) = (_applied, false);
         var (writer, mayOvertake) = (new OperationWriter(), _offset > _applied);
-        IsCommitting = _applied == request.Commands.Length;
-        if (IsCommitting) WriteCommit(writer);
-        else WriteChunk(writer);
-        var part = new ClientRequest(writer.Take(), 1, request.Sink);
+        IsCommitting = _applied == commands.Length;
+        if (IsCommitting) WriteCommit(writer, commands.Span);
+        else WriteChunk(writer, commands.Span);
+        var part = new ClientRequest(writer.Take(), 1, sink);
         _inFlight.Add(new Part(part, _offset, mayOvertake));
         return part;
     }
@@ -80,8 +84,9 @@ internal sealed class OutgoingUpload(
     /// <summary>Ends the upload with a reply to the client.</summary>
     public void Answer(ClientReply reply)
     {
-        IsAnswered = true;
-        request.Sink.OnReply(reply);
+        var sink = Request!.Sink;
+        Request = null;
+        sink.OnReply(reply);
     }
 
     private int IndexOf(ClientRequest part)
@@ -91,18 +96,18 @@ internal sealed class OutgoingUpload(
         return index;
     }
 
-    private void WriteChunk(OperationWriter writer)
+    private void WriteChunk(OperationWriter writer, ReadOnlySpan<byte> commands)
     {
-        var rest = request.Commands.Span[_offset..];
+        var rest = commands[_offset..];
         var chunk = rest[..Math.Min(rest.Length, settings.UploadChunkBytes)];
-        UploadChunk.Write(writer, id, request.Commands.Length, limits.MemoryBytes, _offset, chunk);
+        UploadChunk.Write(writer, id, commands.Length, limits.MemoryBytes, _offset, chunk);
         if (_offset == _checksum.Length) _checksum = (Crc32C.Append(_checksum.Value, chunk), _offset + chunk.Length);
         _offset += chunk.Length;
     }
 
-    private void WriteCommit(OperationWriter writer)
+    private void WriteCommit(OperationWriter writer, ReadOnlySpan<byte> bytes)
     {
-        var bytes = request.Commands.Span;
+        var length = bytes.Length;
         var keys = new KeyList();
         var (scope, commands) = (WriteScope.None, 1);
         var reader = new OperationReader(settings.Operations);
@@ -115,8 +120,8 @@ internal sealed class OutgoingUpload(
         if (keys.IsFull) scope |= WriteScope.AllKeys;
 
         // Storing the command's own bytes does not count toward max-command-time.
-        var raised = limits with { WorkBytes = Math.Min(limits.WorkBytes + request.Commands.Length, LargeCommandLimits.WorkBytesMax) };
-        var manifest = new UploadManifest(id, request.Commands.Length, _checksum.Value, commands, from, scope, raised);
+        var raised = limits with { WorkBytes = Math.Min(limits.WorkBytes + length, LargeCommandLimits.WorkBytesMax) };
+        var manifest = new UploadManifest(id, length, _checksum.Value, commands, from, scope, raised);
         UploadCommit.Write(writer, manifest, keys.IsFull || !rules.UploadMarksKeys ? [] : keys.Keys);
     }
 

@@ -78,7 +78,7 @@ internal sealed class UploadQueue(ReplicationSettings settings, ProtocolRules ru
     /// <summary>Refuses the requests that match and whose commit has not begun, and returns their number.</summary>
     public int Refuse(Predicate<ClientRequest> match, ReplyStatus status)
     {
-        if (_current is not { IsCommitting: false, IsAnswered: false } || !match(_current.Request)) return _waiting.Refuse(match, status);
+        if (_current is not { IsCommitting: false, Request: { } request } || !match(request)) return _waiting.Refuse(match, status);
         _current.Answer(new ClientReply(status, default));
         if (_current.IsFinished) _current = null;
         return 1 + _waiting.Refuse(match, status);
