@@ -73,6 +73,9 @@ internal sealed class RecordBuffer
 
     public byte[][] ToArray() => [.. _parts];
 
+    /// <summary>Returns true if this array is the first part. All parts of a record are dropped together.</summary>
+    public bool BeginsWith(byte[] part) => _parts is [var first, ..] && first == part;
+
     private bool MayBeString(scoped ReadOnlySpan<byte> chunk)
     {
         Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 3];

@@ -346,6 +346,15 @@ public sealed partial class KeyValueState
     /// <summary>Returns true if a table is part of this state, which it is not after a flush.</summary>
     internal bool Contains(KeyTable table) => _databases.Contains(table) || Staging.Area?.Databases.Contains(table) == true;
 
+    /// <summary>Returns the memory of a view's uploads, recorded results and staged parts that this state no longer shares.</summary>
+    internal long DroppedBytesOf(PointInTimeView view)
+    {
+        var bytes = _sessions.DroppedBytesOf(view.Sessions) + Uploads.DroppedBytesOf(view.Uploads);
+        if (view.StagedBytes is [var first, ..] parts && Staging.Area?.Pending.BeginsWith(first) != true)
+            bytes += parts.Sum(static part => HeapSize.OfBytes(part.Length));
+        return bytes;
+    }
+
     /// <summary>Opens a view of everything except the items. It need not be disposed.</summary>
     /// <param name="isWhole">False to leave out what only a snapshot needs.</param>
     internal PointInTimeView OpenViewWithoutItems(bool isWhole = true)
@@ -364,7 +373,6 @@ public sealed partial class KeyValueState
             StagedBytes = isWhole ? Staging.Area?.Pending.ToArray() ?? [] : [],
             Uploads = isWhole ? Uploads.ToImages() : [],
             Sessions = isWhole ? _sessions.ToImages() : [],
-            TransientBytes = isWhole ? TransientBytes : 0,
             Outcomes = isWhole ? Outcomes.ToImage() : null,
             LastSessionId = _sessions.LastId,
         };

@@ -207,9 +207,6 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The part of <see cref="MemoryBytes"/> that uploads and recorded results occupy.</summary>
     internal long SessionBytes => _sessions.MemoryBytes;
 
-    /// <summary><see cref="SessionBytes"/> and the parts of an incomplete staged record. A view shares these with the state.</summary>
-    internal long TransientBytes => SessionBytes + (Staging.Area?.Pending.MemoryBytes ?? 0);
-
     /// <summary>The part of <see cref="MemoryBytes"/> that users occupy.</summary>
     internal long UserBytes => Users is { } users && Features.HasMemoryLimits ? users.MemoryBytes : 0;
 

@@ -14,6 +14,7 @@ public sealed class ViewGuardTests
     private const int ShareBytes = 1 << 20;
 
     private const int Keys = 600;
+    private const long UploadDeadline = 1L << 50;
 
     private static readonly string Value = new('v', 4_000);
 
@@ -140,18 +141,38 @@ public sealed class ViewGuardTests
         Assert.False(view.IsAbandoned);
     }
 
-    [Fact]
-    public void Upload_counts_from_its_end_until_it_has_been_read()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Upload_counts_from_its_end_until_it_has_been_read(bool isFollowedByAnother)
     {
-        _log.State.Uploads.TryRestore(new Upload(default, _log.Session, 1, new byte[ShareBytes / 2], 10, Deadline: 1L << 50));
+        OpenUpload(_log.State, id: 1, ShareBytes / 2);
         using var view = _log.State.OpenView();
-        _log.State.Uploads.Expire(1L << 50);
+        _guard.Check(_log.State);
+        Assert.Equal(0, Used);
+
+        _log.State.Uploads.Expire(UploadDeadline);
+        if (isFollowedByAnother) OpenUpload(_log.State, id: 2, ShareBytes / 2);
         _guard.Check(_log.State);
         Assert.InRange(Used, ShareBytes / 2, ShareBytes);
 
         for (var (writer, i) = (new SnapshotWriter(view), 0); i < 10 && view.Uploads.Count > 0; i++) writer.WriteNext(Output());
 
         Assert.Equal(0, view.RetainedBytes);
+    }
+
+    [Fact]
+    public void Recorded_result_counts_once_it_is_discarded_although_the_session_has_recorded_another()
+    {
+        _log.Do("SET", "long", new string('v', ShareBytes / 4));
+        _log.Do("GET", "long");
+        using var view = _log.State.OpenView();
+        _guard.Check(_log.State);
+        Assert.Equal(0, Used);
+
+        Do("GET", "long");
+
+        Assert.InRange(Used, ShareBytes / 4, ShareBytes / 2);
     }
 
     [Theory]
@@ -226,8 +247,10 @@ public sealed class ViewGuardTests
         var (value, replica) = (new string('v', 100_000), cluster.Servers[0].Replica!);
         cluster.Put(0, "key", value);
         cluster.Run(100);
+        OpenUpload(replica.State, id: 1, 30 << 20);
         using var view = replica.State.OpenView();
-        (view.IsOwnSnapshot, view.TransientBytes) = (true, 30 << 20);
+        view.IsOwnSnapshot = true;
+        replica.State.Uploads.Expire(UploadDeadline);
 
         var reply = cluster.Put(0, "key", "new");
         cluster.Run(1_000);
@@ -239,6 +262,9 @@ public sealed class ViewGuardTests
     }
 
     private static ArrayBufferWriter<byte> Output() => new();
+
+    private static void OpenUpload(KeyValueState state, long id, int length) =>
+        Assert.True(state.Uploads.TryRestore(new Upload(default, Session: 1, id, new byte[length], Received: 10, UploadDeadline)));
 
     private PointInTimeView OpenSnapshot()
     {

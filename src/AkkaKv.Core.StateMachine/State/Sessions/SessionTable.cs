@@ -87,6 +87,24 @@ internal sealed class SessionTable
     public IReadOnlyList<SessionImage> ToImages() =>
         [.. _byId.Values.OrderBy(static session => session.Id).Select(static session => session.ToImage())];
 
+    /// <summary>Returns the heap bytes of the results in earlier images that the table no longer has.</summary>
+    public long DroppedBytesOf(IReadOnlyList<SessionImage> images)
+    {
+        var bytes = 0L;
+        foreach (var image in images)
+        {
+            var session = Find(image.Id);
+            foreach (var (sequence, results) in image.Results)
+            {
+                // A session discards its results in order.
+                if (session?.TryGetResults(sequence, out var kept) == true && kept.Equals(results)) break;
+                bytes += results.Length + HeapSize.Result;
+            }
+        }
+
+        return bytes;
+    }
+
     /// <summary>Restores the table from a snapshot.</summary>
     public void Restore(long lastId, IEnumerable<SessionImage> sessions)
     {

@@ -69,6 +69,10 @@ internal sealed class UploadTable
     /// <summary>Returns the uploads, sorted by ordinal. Later chunks do not change their received bytes.</summary>
     public IReadOnlyList<Upload> ToImages() => [.. _byOrdinal.OfType<Upload>()];
 
+    /// <summary>Returns the length of those earlier images whose buffers are no longer in the table.</summary>
+    public long DroppedBytesOf(IReadOnlyList<Upload> images) =>
+        images.Sum(image => _byOrdinal[image.Ordinal.Ordinal]?.Buffer == image.Buffer ? 0L : image.Buffer.Length);
+
     /// <summary>Adds an upload from a snapshot. Returns false if its server already has one.</summary>
     public bool TryRestore(Upload upload)
     {

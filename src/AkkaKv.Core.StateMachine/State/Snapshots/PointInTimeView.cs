@@ -20,7 +20,9 @@ internal sealed class PointInTimeView : OldVersionReader
     private readonly List<Item> _batch = [];
     private int _current;
     private long _uncheckedBytes;
-    private long _stateTransientBytes = long.MaxValue;
+
+    /// <summary>The memory of the <see cref="StagedBytes"/>, <see cref="Uploads"/> and results that the state no longer has.</summary>
+    private long _droppedBytes;
 
     public required ClusterId Cluster { get; init; }
 
@@ -60,14 +62,11 @@ internal sealed class PointInTimeView : OldVersionReader
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The memory of <see cref="StagedBytes"/>, <see cref="Uploads"/> and <see cref="Sessions"/>.</summary>
-    public long TransientBytes { get; set; }
-
     public override long RetainedBytes
     {
         get
         {
-            var bytes = Math.Max(0, TransientBytes - Volatile.Read(ref _stateTransientBytes));
+            var bytes = Volatile.Read(ref _droppedBytes);
             foreach (var reader in _readers) bytes += reader.RetainedBytes;
             return bytes;
         }
@@ -99,7 +98,7 @@ internal sealed class PointInTimeView : OldVersionReader
     public override void Measure(KeyValueState state)
     {
         foreach (var reader in _readers) reader.Measure(state);
-        Volatile.Write(ref _stateTransientBytes, state.TransientBytes);
+        Volatile.Write(ref _droppedBytes, state.DroppedBytesOf(this));
     }
 
     /// <summary>Abandons the view if it keeps more than <see cref="OldVersionReader.RetainedBytesMax"/>. For the writer.</summary>
@@ -115,7 +114,7 @@ internal sealed class PointInTimeView : OldVersionReader
         StagedBytes = [];
         Uploads = [];
         Sessions = [];
-        TransientBytes = 0;
+        Volatile.Write(ref _droppedBytes, 0);
     }
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
