@@ -203,6 +203,12 @@ internal sealed class WriteBatch(
         SubmittedBytes = 0;
     }
 
+    /// <summary>
+    /// Leaves the submitted commands to the replica, because the connection has ended. The chunks of an upload refer to the connection,
+    /// and may outlast their request and its charge.
+    /// </summary>
+    public void ForgetSubmitted() => _submitted = _buffer = default;
+
     /// <summary>Keeps the whole submission for another attempt, because none of it was executed.</summary>
     public void DeferAll() => _deferred = _submittedCount;
 

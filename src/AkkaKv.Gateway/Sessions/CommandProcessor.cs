@@ -167,6 +167,7 @@ internal sealed class CommandProcessor : IDisposable
         _queries.Dispose();
         _reads.Dispose();
         _writes.Dispose();
+        _writes.Batch.ForgetSubmitted();
         Requests.Dispose();
         _context.Dispose();
         _context.Reservation.End();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
@@ -115,6 +116,33 @@ public sealed class ReservationTests : IDisposable
         Assert.False(sink.IsWithdrawn);
         clock.Advance(timeout);
         Assert.True(sink.IsWithdrawn);
+    }
+
+    /// <summary>The chunks of a withdrawn upload keep its sink until they are answered, and no account has its request by then.</summary>
+    [Fact]
+    public void Closed_connection_does_not_keep_its_long_write()
+    {
+        var client = Fixture.Connect();
+        var (sink, commands) = Hold();
+
+        client.Socket.Close(timeout: 0);
+
+        Assert.True(SpinWait.SpinUntil(IsCollected, RawClient.Timeout));
+        GC.KeepAlive(sink);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        (IClientReplySink Sink, WeakReference Commands) Hold()
+        {
+            var request = HoldLongWrite(client);
+            Assert.True(MemoryMarshal.TryGetArray(request.Commands, out var bytes));
+            return (request.Sink, new WeakReference(bytes.Array));
+        }
+
+        bool IsCollected()
+        {
+            GC.Collect();
+            return !commands.IsAlive;
+        }
     }
 
     [Theory]
