@@ -161,6 +161,22 @@ public sealed class ViewGuardTests
         Assert.Equal(0, view.RetainedBytes);
     }
 
+    /// <summary>The share no longer counts such a view, but a stalled client or the list of open views may still refer to it.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void View_that_has_ended_keeps_no_upload_or_result(bool isAbandoned)
+    {
+        OpenUpload(_log.State, id: 1, ShareBytes / 2);
+        using var view = _log.State.OpenView();
+        Assert.Equal((1, 1), (view.Uploads.Count, view.Sessions.Count));
+
+        if (isAbandoned) view.Abandon("it keeps too much");
+        else view.Dispose();
+
+        Assert.Equal((0, 0), (view.Uploads.Count, view.Sessions.Count));
+    }
+
     [Fact]
     public void Recorded_result_counts_once_it_is_discarded_although_the_session_has_recorded_another()
     {

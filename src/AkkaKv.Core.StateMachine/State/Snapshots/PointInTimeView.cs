@@ -108,7 +108,10 @@ internal sealed class PointInTimeView : OldVersionReader
         if (RetainedBytes > RetainedBytesMax) Abandon("more data was changed at once than the heap has room to keep for it");
     }
 
-    /// <summary>Lets go of the uploads and results once they have been read, because the state soon drops them.</summary>
+    /// <summary>
+    /// Lets go of the uploads and results once they have been read or the view has ended, because the state soon drops them. The writer may
+    /// abandon a view at any time, so a reader must fetch each list once for each step.
+    /// </summary>
     public void ReleaseSessions()
     {
         StagedBytes = [];
@@ -141,7 +144,7 @@ internal sealed class PointInTimeView : OldVersionReader
     private protected override void Release()
     {
         foreach (var reader in _readers) reader.Dispose();
-        Array.Fill(StagedBytes, []);
+        ReleaseSessions();
     }
 
     /// <summary>One short command can delete any number of records, each of which is copied for the view.</summary>

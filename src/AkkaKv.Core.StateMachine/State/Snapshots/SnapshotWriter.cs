@@ -79,12 +79,12 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 _section = SnapshotSection.Staging;
                 return true;
-            case SnapshotSection.Staging when _pending < view.StagedBytes.Length:
-                _block.PutLast(view.StagedBytes[_pending++]);
+            case SnapshotSection.Staging when view.StagedBytes is var parts && _pending < parts.Length:
+                _block.PutLast(parts[_pending++]);
                 _block.Write(output, SnapshotBlock.Pending);
                 return true;
-            case SnapshotSection.Staging when _upload < view.Uploads.Count:
-                FillUpload(view.Uploads[_upload++]);
+            case SnapshotSection.Staging when view.Uploads is var uploads && _upload < uploads.Count:
+                FillUpload(uploads[_upload++]);
                 _block.Write(output, SnapshotBlock.Upload);
                 return true;
             case SnapshotSection.Staging:
@@ -96,8 +96,8 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                 view.Outcomes.WriteTo(_block.Payload);
                 _block.Write(output, SnapshotBlock.Outcomes);
                 return true;
-            case SnapshotSection.Sessions when _session < view.Sessions.Count:
-                _block.Write(output, FillSession());
+            case SnapshotSection.Sessions when view.Sessions is var sessions && _session < sessions.Count:
+                _block.Write(output, FillSession(sessions[_session]));
                 return true;
             case SnapshotSection.Sessions:
                 _section = SnapshotSection.Items;
@@ -155,9 +155,8 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
     }
 
     /// <summary>Fills a block with the current session's header or its next results, and advances.</summary>
-    private SnapshotBlock FillSession()
+    private SnapshotBlock FillSession(SessionImage session)
     {
-        var session = view.Sessions[_session];
         var kind = _sessionBegun ? SnapshotBlock.Results : SnapshotBlock.Session;
         if (!_sessionBegun)
         {

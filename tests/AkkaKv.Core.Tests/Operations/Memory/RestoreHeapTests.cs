@@ -62,7 +62,7 @@ public sealed class RestoreHeapTests
 
         Assert.Equal("1", _target.Do(restore.Commit));
         Assert.True(view.IsAbandoned);
-        Assert.Empty(view.StagedBytes[0]);
+        Assert.Empty(view.StagedBytes);
     }
 
     [Fact]
