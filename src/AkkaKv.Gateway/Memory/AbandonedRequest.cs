@@ -20,11 +20,15 @@ internal sealed class AbandonedRequest(GatewaySettings settings, ClientMemory cl
     public bool IsOverdue => settings.Now >= _overdueAt;
 
     /// <summary>Counts the memory, unless the answer has come first.</summary>
+    /// <param name="bufferBytes">What <see cref="MemoryCharge.End"/> has left in the account.</param>
     public void Charge(long bufferBytes, long keptBytes)
     {
         lock (_lock)
         {
-            if (!_isAnswered)
+            _bufferBytes = bufferBytes;
+            if (_isAnswered)
+                SetCharge(0, 0);
+            else
                 SetCharge(bufferBytes, keptBytes);
         }
     }

@@ -72,10 +72,11 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     }
 
     /// <summary>Removes the charge of a client that has ended.</summary>
-    public void Remove(MemoryCharge charge)
+    /// <param name="abandonedBytes">See <see cref="MemoryCharge.End"/>.</param>
+    public void Remove(MemoryCharge charge, long abandonedBytes)
     {
         lock (_lock)
-            Interlocked.Add(ref _evictedBytes, -charge.End());
+            Interlocked.Add(ref _evictedBytes, -charge.End(abandonedBytes));
     }
 
     /// <summary>What clients have kept under a higher limit, such as subscriptions, must not lock out new connections.</summary>

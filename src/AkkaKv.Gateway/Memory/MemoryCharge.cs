@@ -128,10 +128,11 @@ internal sealed class MemoryCharge(ClientMemory memory)
     }
 
     /// <summary>Releases the charge, and prevents a later eviction. Returns what <see cref="MarkEvicted"/> reported, or 0.</summary>
-    public long End()
+    /// <param name="abandonedBytes">Stays counted for an <see cref="AbandonedRequest"/>, so that no client reserves it in between.</param>
+    public long End(long abandonedBytes)
     {
         IsEvicted = true;
-        EndReservation(0, 0, 0);
+        EndReservation(0, abandonedBytes, 0);
         memory.Keep(-ConnectionBytes);
         return _evictedBytes;
     }

@@ -171,7 +171,6 @@ internal sealed class CommandProcessor : IDisposable
         Requests.Dispose();
         _context.Dispose();
         _context.Reservation.End();
-        _clientMemory.Evictor.Remove(Client.Memory);
         Call.OnConnectionEnded(Client.Memory.ConnectionBytes + Meter.KeptBytes);
     }
 

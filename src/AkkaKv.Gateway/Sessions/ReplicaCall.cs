@@ -128,11 +128,13 @@ internal sealed class ReplicaCall(
         return true;
     }
 
-    /// <summary>Called when the connection has ended. An unanswered request keeps its objects alive, so they stay in the account.</summary>
+    /// <summary>Removes the client's charge. An unanswered request keeps its objects alive, so they stay in the account.</summary>
     public void OnConnectionEnded(long keptBytes)
     {
+        var abandonedBytes = IsAbandoned ? Client.Memory.SubmittedBytes : 0;
+        clientMemory.Evictor.Remove(Client.Memory, abandonedBytes);
         if (IsAbandoned)
-            Abandoned.Charge(Client.Memory.SubmittedBytes, keptBytes);
+            Abandoned.Charge(abandonedBytes, keptBytes);
     }
 
     public void OnReply(ClientReply reply)

@@ -100,6 +100,26 @@ public sealed class ReservationTests : IDisposable
         Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
     }
 
+    /// <summary>The heap's hook runs whenever a long buffer is added to the account, which then had room for another client's.</summary>
+    [Fact]
+    public void Long_write_stays_counted_while_its_connection_ends()
+    {
+        var (heap, additions) = (new HeapTable(), 0);
+        Open(settings => settings with { Heap = heap });
+        var client = Fixture.Connect();
+        var sink = HoldLongWrite(client).Sink;
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Context.Clients.All.Single().Memory.ReservedBytes == 0, RawClient.Timeout));
+        heap.CollectGarbage = () => Interlocked.Increment(ref additions);
+
+        client.Socket.Close(timeout: 0);
+
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Context.Clients.Count == 0, RawClient.Timeout));
+        Assert.InRange(Memory.BufferBytes, 3 * MiB, 4 * MiB);
+        Assert.Equal(0, Volatile.Read(ref additions));
+        sink.OnReply(new ClientReply(ReplyStatus.TryAgain, default));
+        Assert.Equal(0, Memory.Bytes);
+    }
+
     [Fact]
     public void Write_is_withdrawn_one_request_timeout_after_its_connection_has_ended()
     {
