@@ -12,6 +12,12 @@ internal sealed class HeapTable
     /// <summary>The least heap beside the data. It leaves 16 MiB to a command on a full store.</summary>
     public const long BesideDataBytesMin = 96L << 20;
 
+    /// <summary>
+    /// What is kept back from the runtime's limit for holes, as far as <see cref="BesideDataBytesMin"/> remains. A compaction cannot move
+    /// an array that a thread is copying, sending or writing, and may leave the space before it empty: up to one region for large objects.
+    /// </summary>
+    public const long HoleBytes = 32L << 20;
+
     /// <summary>Stands for the size of a heap without a limit. Sums of shares do not overflow with it.</summary>
     private const long UnlimitedBytes = 1L << 52;
 
@@ -35,13 +41,16 @@ internal sealed class HeapTable
     public HeapTable(long heapBytes, long maxMemory)
     {
         var dataBytes = Math.Min(maxMemory > 0 ? maxMemory : heapBytes / 4 * 3, DataBytesMaxIn(heapBytes));
-        (HeapBytes, _partBytes) = (heapBytes, (heapBytes - dataBytes) / Parts);
+        IsLimited = heapBytes != UnlimitedBytes;
+        HeapBytes = heapBytes - (IsLimited ? Math.Clamp(heapBytes - dataBytes - BesideDataBytesMin, 0, HoleBytes) : 0);
+        _partBytes = (HeapBytes - dataBytes) / Parts;
         Limit = new HeapLimit(dataBytes, CommandParts * _partBytes);
     }
 
+    /// <summary>The size that is divided: the runtime's limit, less what is kept back for <see cref="HoleBytes">holes</see>.</summary>
     public long HeapBytes { get; }
 
-    public bool IsLimited => HeapBytes != UnlimitedBytes;
+    public bool IsLimited { get; }
 
     public HeapLimit Limit { get; }
 

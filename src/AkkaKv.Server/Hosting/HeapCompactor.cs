@@ -27,6 +27,10 @@ internal sealed class HeapCompactor
     /// <summary>The total of allocated bytes before which no compaction can be due.</summary>
     private long _measuresAt;
 
+    /// <summary>The size that the heap should keep to. The runtime's limit may be higher, for the holes that a compaction leaves.</summary>
+    public long Limit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
     private bool MayBeDue => GC.GetTotalAllocatedBytes() >= Volatile.Read(ref _measuresAt);
 
     /// <summary>
@@ -45,8 +49,8 @@ internal sealed class HeapCompactor
             if (!MayBeDue) return;
             GC.Collect(0); // The runtime reports its memory only as of the last collection.
             var heap = GC.GetGCMemoryInfo();
-            var (bytes, limit) = (heap.TotalCommittedBytes, heap.TotalAvailableMemoryBytes);
-            if (bytes > ThresholdOf(_leastBytes, limit)) _leastBytes = bytes = Compact(heap);
+            var (bytes, limit) = (heap.TotalCommittedBytes, Limit);
+            if (bytes > ThresholdOf(_leastBytes, limit)) _leastBytes = bytes = Compact(heap, limit);
             _leastBytes = Math.Min(_leastBytes, bytes);
             var room = Math.Max(limit / StepDivisor, ThresholdOf(_leastBytes, limit) - bytes);
             Volatile.Write(ref _measuresAt, GC.GetTotalAllocatedBytes() + room);
@@ -54,21 +58,21 @@ internal sealed class HeapCompactor
     }
 
     /// <returns>The memory of the heap afterwards.</returns>
-    private static long Compact(in GCMemoryInfo heap)
+    private static long Compact(in GCMemoryInfo heap, long limit)
     {
         // Many small objects leave many free regions and take long to compact, so one aggressive collection replaces two pauses.
-        var hasManySmallObjects = heap.GenerationInfo[GC.MaxGeneration].SizeAfterBytes > heap.TotalAvailableMemoryBytes / 4;
-        if (hasManySmallObjects || !TryCompactAndKeepFreeRegions())
+        var hasManySmallObjects = heap.GenerationInfo[GC.MaxGeneration].SizeAfterBytes > limit / 4;
+        if (hasManySmallObjects || !TryCompactAndKeepFreeRegions(limit))
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         return GC.GetGCMemoryInfo().TotalCommittedBytes;
     }
 
     /// <summary>Returns false if too many free regions remain. Only an aggressive collection releases them, and it releases all.</summary>
-    private static bool TryCompactAndKeepFreeRegions()
+    private static bool TryCompactAndKeepFreeRegions(long limit)
     {
         GCSettings.LargeObjectHeapCompactionMode = GCLargeObjectHeapCompactionMode.CompactOnce;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
         var heap = GC.GetGCMemoryInfo(GCKind.FullBlocking);
-        return heap.TotalCommittedBytes - heap.HeapSizeBytes <= heap.TotalAvailableMemoryBytes / FreeRegionsDivisor;
+        return heap.TotalCommittedBytes - heap.HeapSizeBytes <= limit / FreeRegionsDivisor;
     }
 }

@@ -14,8 +14,8 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
 {
     private const string HeapLimitKey = "GCHeapHardLimit";
 
-    /// <summary>The runtime, compiled code and thread stacks, which are outside the heap.</summary>
-    private const long ProcessBytes = 96L << 20;
+    /// <summary>What the process cannot give back outside the heap: the runtime's data, the JIT's code and thread stacks.</summary>
+    private const long ProcessBytes = 64L << 20;
 
     public static ProcessLimits Current { get; } = Measure();
 
@@ -23,8 +23,9 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
     /// The default of <c>max-memory</c>: 60% of a container, or two thirds of a heap that the operator has limited. Without it, a store
     /// would refuse writes only at its hard limit, and a cache would never evict.
     /// </summary>
-    private long DataBytes =>
-        Math.Min(HeapTable.DataBytesMaxIn(HeapBytes), ContainerBytes > 0 ? ContainerBytes * 3 / 5 : HeapBytes * 2 / 3);
+    private long DataBytes => ContainerBytes > 0
+        ? Math.Min(ContainerBytes * 3 / 5, HeapTable.DataBytesMaxIn(Math.Max(ContainerBytes * 3 / 4, HeapBytes - HeapTable.HoleBytes)))
+        : Math.Min(HeapBytes * 2 / 3, HeapTable.DataBytesMaxIn(HeapBytes));
 
     /// <summary>The limit for data that consists of large collections.</summary>
     private long LowestDataBytes => HeapBytes / 3;

@@ -127,6 +127,7 @@ internal sealed class ServerRunner
         using var store = new KeyValueStore(options, FatalExit.Fail);
         FatalExit.HasPeers = () => store.Servers.Members.Count(static member => member.Role != RosterRole.Learner) > 1;
         FatalExit.View = _view = store.View;
+        _compactor.Limit = store.Heap.HeapBytes;
         store.Heap.CollectGarbage = _compactor.CompactIfDue;
         store.Open();
         using var idleTrimmer = new IdleMemoryTrimmer(store);

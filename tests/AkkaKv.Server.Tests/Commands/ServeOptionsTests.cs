@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
@@ -50,17 +51,19 @@ public sealed class ServeOptionsTests
     }
 
     [Theory]
-    [InlineData(256, 192, 96)]
-    [InlineData(512, 400, 304)]
-    [InlineData(1024, 896, 614)]
-    [InlineData(8192, 7840, 4915)]
-    public void Data_may_fill_most_of_a_container(long containerMiB, long heapMiB, long maxMiB)
+    [InlineData(256, 192, 192, 96)]
+    [InlineData(384, 308, 288, 192)]
+    [InlineData(512, 432, 400, 304)]
+    [InlineData(1024, 928, 896, 614)]
+    [InlineData(8192, 7872, 7840, 4915)]
+    public void Data_may_fill_most_of_a_container(long containerMiB, long heapMiB, long dividedMiB, long maxMiB)
     {
         var limits = new ProcessLimits(ProcessLimits.HeapBytesIn(containerMiB << 20), containerMiB << 20, HasServerGc: true);
 
         var options = limits.ApplyTo(SettingsReader.Parse(Sample.With(""), "test"));
 
         Assert.Equal((heapMiB, maxMiB), (limits.HeapBytes >> 20, options.MaxMemory >> 20));
+        Assert.Equal(dividedMiB, new HeapTable(limits.HeapBytes, options.MaxMemory).HeapBytes >> 20);
     }
 
     private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.SelectServer(

@@ -228,7 +228,8 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
             await server.ExpectAsync("DEL absent", ":0");
 
             using var client = server.Connect();
-            Assert.InRange(client.Info("memory", isTiered ? "tiering_resident_bytes" : "used_memory") >> 20, 0, heap * 85 / 100);
+            var dataBytes = client.Info("memory", isTiered ? "tiering_resident_bytes" : "used_memory");
+            Assert.InRange(dataBytes >> 20, 0, (client.Info("memory", "heap_limit") >> 20) * 85 / 100);
 
             // Earlier releases survive some failed allocations.
             if (server.LogLinesWith("OutOfMemory") is [var line, ..]) Assert.Fail(line);

@@ -12,8 +12,8 @@ namespace AkkaKv.Server.Tests.FullHeap;
 public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 {
     private const int TinyHeap = 160;
-    private const int SmallHeap = 400;
-    private const int LargeHeap = 896;
+    private const int SmallHeap = 432;
+    private const int LargeHeap = 928;
 
     private const string Burst = "bursts", Tenants = "an index for each tenant", Filter = "an oversized filter";
     private const string Sizes = "values of all sizes in all databases", Scripts = "short scripts";
