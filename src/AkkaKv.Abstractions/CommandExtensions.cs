@@ -10,8 +10,8 @@ public static class CommandExtensions
     /// <summary>The number of keys that one SCAN examines. It bounds the memory of a listing.</summary>
     private const int ScanCount = 4096;
 
-    /// <summary>The number of values that one MGET reads. Together they must fit into <c>max-command-memory</c>.</summary>
-    private const int ValuesPerRead = 64;
+    /// <summary>The most values that one MGET reads. The number is halved when the server has no memory for them.</summary>
+    private const int ValuesPerReadMax = 64;
 
     /// <summary>The bytes of a prefix that the server matches. Escaped, they fit into its longest pattern of 1024 bytes.</summary>
     private const int MatchedBytesMax = 500;
@@ -44,11 +44,25 @@ public static class CommandExtensions
     public static async IAsyncEnumerable<KeyValuePair<string, byte[]>> ListAsync(
         this ICommandExecutor store, string prefix, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        var valuesPerRead = ValuesPerReadMax;
         await foreach (var page in ScanAsync(store, prefix, cancellation).ConfigureAwait(false))
         {
-            foreach (var keys in page.Chunk(ValuesPerRead))
+            for (var unread = page.ToArray().AsMemory(); !unread.IsEmpty;)
             {
-                foreach (var (key, value) in await ReadAsync(store, keys, cancellation).ConfigureAwait(false))
+                var keys = unread[..Math.Min(valuesPerRead, unread.Length)].ToArray();
+                IEnumerable<(byte[] Key, CommandReply Value)> pairs;
+                try
+                {
+                    pairs = await ReadAsync(store, keys, cancellation).ConfigureAwait(false);
+                }
+                catch (KeyValueStoreException failure) when (keys.Length > 1 && ErrorReplies.PrefixOf(failure.Message) is "OOM" or "ERR")
+                {
+                    valuesPerRead = keys.Length / 2;
+                    continue;
+                }
+
+                unread = unread[keys.Length..];
+                foreach (var (key, value) in pairs)
                 {
                     if (value.AsBytes() is { } bytes)
                         yield return new(Encoding.UTF8.GetString(key), bytes);
