@@ -111,6 +111,22 @@ public sealed class JournalTests(SharedStore shared) : PersistenceTest(shared)
     }
 
     [Fact]
+    public async Task Deletion_takes_smaller_steps_if_the_store_lacks_memory_for_one()
+    {
+        var app = await StartAsync();
+        var actor = app.Spawn();
+        await actor.PersistAsync([.. Enumerable.Range(1, 9).Select(number => $"{number}#red#t{number}")]);
+        var scripts = 0;
+        Network.OnWrite(deliver => ++scripts <= 2 ? throw KeyValueStoreException.FromError("OOM the command needs more") : deliver());
+
+        Assert.Equal("deleted", await actor.DeleteAsync(8));
+
+        Assert.Equal("9 @9", await app.Spawn().RecoveredAsync());
+        Assert.Equal(1, (await Store.ExecuteAsync("XLEN", [Key("tag:red")])).AsInt64());
+        Assert.Equal(0, (await Store.ExecuteAsync("EXISTS", [Key("tag:t1"), Key("tag:t3"), Key("tag:t8")])).AsInt64());
+    }
+
+    [Fact]
     public async Task Full_store_fails_writes_without_a_trace_and_still_recovers_and_deletes()
     {
         var app = await StartAsync();

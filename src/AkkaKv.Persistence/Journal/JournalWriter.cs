@@ -53,25 +53,38 @@ internal sealed class JournalWriter(ExtendedActorSystem system, PluginSettings s
     /// <summary>Deletes the oldest events of a persistence id in steps, together with their index entries.</summary>
     public async Task DeleteAsync(string persistenceId, IAsyncEnumerable<StoredEvent> oldest, CancellationToken cancellation)
     {
-        var references = oldest.Select(static stored => (stored.SequenceNr, Id: stored.IndexId.ToString(), stored.Record.Tags));
+        var references =
+            oldest.Select(static stored => new EventReference(stored.SequenceNr, stored.IndexId.ToString(), stored.Record.Tags));
         await foreach (var step in references.Chunk(EventsPerDeletion).ConfigureAwait(false))
-        {
-            List<CommandArgument> declared = [keys.Events(persistenceId), keys.All];
-            List<CommandArgument> arguments = [step[^1].SequenceNr + 1, step.Length, .. step.Select(static stored => stored.Id)];
-            foreach (var tagged in from stored in step from tag in stored.Tags group stored.Id by tag)
-            {
-                declared.Add(keys.Tag(tagged.Key));
-                arguments.AddRange([tagged.Count(), .. tagged]);
-            }
-
-            await JournalScripts.Delete.RunAsync(settings.Store, declared, arguments, cancellation).ConfigureAwait(false);
-        }
+            await DeleteStepAsync(persistenceId, step, cancellation).ConfigureAwait(false);
     }
 
     private static InvalidOperationException Conflict(AppendRequest request, long highest) => new(
         $"The journal refused sequence number {request.Expected + 1} of '{request.PersistenceId}', whose highest is {highest}. "
         + (highest > request.Expected ? "Another incarnation of the actor has written events." : "A restore has removed its last events.")
         + " Start the actor again, so that it recovers.");
+
+    private async Task DeleteStepAsync(string persistenceId, EventReference[] step, CancellationToken cancellation)
+    {
+        List<CommandArgument> declared = [keys.Events(persistenceId), keys.All];
+        List<CommandArgument> arguments = [step[^1].SequenceNr + 1, step.Length, .. step.Select(static stored => stored.Id)];
+        foreach (var tagged in from stored in step from tag in stored.Tags group stored.Id by tag)
+        {
+            declared.Add(keys.Tag(tagged.Key));
+            arguments.AddRange([tagged.Count(), .. tagged]);
+        }
+
+        try
+        {
+            await JournalScripts.Delete.RunAsync(settings.Store, declared, arguments, cancellation).ConfigureAwait(false);
+        }
+        catch (KeyValueStoreException failure) when (step.Length > 1 && failure.Message.StartsWith("OOM", StringComparison.Ordinal))
+        {
+            // With tiering, the indexes of all tags of a step must fit into the memory of one command.
+            await DeleteStepAsync(persistenceId, step[..(step.Length / 2)], cancellation).ConfigureAwait(false);
+            await DeleteStepAsync(persistenceId, step[(step.Length / 2)..], cancellation).ConfigureAwait(false);
+        }
+    }
 
     private AppendRequest NewRequest(AtomicWrite first)
     {
@@ -111,4 +124,7 @@ internal sealed class JournalWriter(ExtendedActorSystem system, PluginSettings s
         if (JournalScripts.ItemsOf(reply, keys) is [var status, var highest] && status.AsString() == "conflict")
             throw Conflict(request, highest.AsInt64());
     }
+
+    /// <param name="Id">The event's id in the indexes.</param>
+    private sealed record EventReference(long SequenceNr, string Id, string[] Tags);
 }
