@@ -105,9 +105,13 @@ internal static class TieringRecorder
         release.Run("import", cluster.At("changes.aof"), "--force", "--servers", cluster[1].Address);
     }
 
-    /// <summary>A hash with an expiring field cannot be cold.</summary>
+    /// <summary>A list of more than a megabyte cannot be cold, nor can a hash with an expiring field.</summary>
     private static void FillTheFloor(RawClient client)
     {
+        var lists = ForAll("EVAL redis.call('RPUSH',KEYS[1],string.rep('v',1100000)) 1 #")[..12];
+        Expect(client, "OOM command not allowed", lists);
+        client.Require("FLUSHALL");
+
         var writes = ForAll("EVAL redis.call('HSETEX',KEYS[1],'EX',100000,'FIELDS',1,'f',string.rep('v',200000)) 1 #");
         Expect(client, "OOM command not allowed", writes);
         client.Require("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");

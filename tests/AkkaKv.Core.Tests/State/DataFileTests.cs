@@ -25,7 +25,8 @@ public sealed class DataFileTests
         Assert.Null(loader.Complete());
         Assert.Equal(digest, verifier.Digest);
         Assert.Equal(ItemsOf(_log.State).Select(StateDigest.HashOf), ItemsOf(loaded).Select(StateDigest.HashOf));
-        Assert.InRange(file.Length, file.KeysOffset + 1, file.ItemBytes + 100);
+        var frameBytes = 100 + (length / 4096); // Long collections are not separate, and each of their blocks has a frame.
+        Assert.InRange(file.Length, file.KeysOffset + 1, file.ItemBytes + frameBytes);
     }
 
     [Fact]

@@ -36,15 +36,10 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
             select $"XREADGROUP GROUP g{name} worker COUNT 1000 STREAMS stream >".Split(' '),
     };
 
-    /// <summary>With tiering, the collections that a script changes must fit into its memory, so each call changes one.</summary>
+    /// <summary>With tiering, a hundred lists that may be cold exceed the memory of a script, so each call changes one.</summary>
     public static Ballast TieredCollections { get; } = Collections with
     {
-        Item = "local turn, round = math.floor(i / 500) % 4, math.floor(i / 2000) local n = round * 500 + i % 500 "
-            + "local v = string.rep('v', 60) .. n "
-            + "if turn == 0 then redis.call('XADD', 'stream', '*', 'job', v) "
-            + "elseif turn == 1 then redis.call('ZADD', 'sorted', n % 1000, v) "
-            + "elseif turn == 2 then redis.call('HSET', 'hash', n, v) else redis.call('RPUSH', 'list' .. round % 100, v) end",
-        Overwrite = "local n = math.floor(i / 4) redis.call('HSET', 'hash', n, string.rep('w', 60) .. n)",
+        Item = Collections.Item.Replace("'list' .. i % 100", "'list' .. math.floor(i / 500) % 100", StringComparison.Ordinal),
     };
 
     public static Ballast Events { get; } = new("small documents", "redis.call('HSET', 'k' .. i, 'kind', 'a')", 2000)

@@ -28,6 +28,15 @@ internal static class DataFileFormat
     /// <summary>The most memory of a separate value.</summary>
     public const int SeparateBytesMax = 16 * 1024 * 1024;
 
+    /// <summary>
+    /// The most memory of a separate value that is no string or document. One script often changes several queues and indexes, and must
+    /// have room to load them all.
+    /// </summary>
+    public const int CollectionBytesMax = 1024 * 1024;
+
+    /// <summary>A hash with up to this many fields counts as a document.</summary>
+    public const int DocumentFieldsMax = 128;
+
     /// <summary>A shorter value takes about as much memory as its key does without it.</summary>
     public const int SeparateBytesMin = 128;
 
@@ -44,7 +53,9 @@ internal static class DataFileFormat
         var valueBytes = item.SnapshotBytes - SnapshotFormat.ItemHeaderBytes - item.Key.Length;
         if (!includesShort && valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
         if (item is CollectionItem { Index: FieldExpiryIndex or ICacheableCollection }) return false;
-        return item is RecordItem || Math.Max(valueBytes, item.MemoryBytes) <= SeparateBytesMax;
+        if (item is RecordItem or ColdItem) return true;
+        var isDocument = item is { Type: ItemType.String or ItemType.Json } or { Type: ItemType.Hash, ElementCount: <= DocumentFieldsMax };
+        return Math.Max(valueBytes, item.MemoryBytes) <= (isDocument ? SeparateBytesMax : CollectionBytesMax);
     }
 
     /// <summary>Returns the start of the checksum of a value or a key list.</summary>

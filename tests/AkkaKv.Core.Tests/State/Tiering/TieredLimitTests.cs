@@ -79,6 +79,45 @@ public sealed class TieredLimitTests
         Assert.DoesNotMatch("^-", _log.LastResults);
     }
 
+    /// <summary>Job queues and the journal do this. If the script were refused once, its collections could never grow again.</summary>
+    [Theory]
+    [InlineData("'XADD', key, '*', 'f', v")]
+    [InlineData("'RPUSH', key, v")]
+    [InlineData("'SADD', key, v")]
+    [InlineData("'ZADD', key, 1, v")]
+    [InlineData("'HSET', key, v, 1")]
+    public void A_script_can_grow_several_collections_beyond_the_memory_of_a_command(string call)
+    {
+        const int MiB = 1 << 20;
+        _log.Disk = _disk;
+        Limit(1L << 40, EvictionPolicy.NoEviction, new HeapLimit(100 * MiB, CommandBytes: 6 * MiB));
+        var script = "for _, key in ipairs(KEYS) do for i = 1, 40 do "
+            + $"local v = ARGV[1] .. ':' .. i .. string.rep('v', 1000) redis.call({call}) end end return 1";
+
+        for (var round = 0; _log.State.MemoryBytes < 12 * MiB; round++)
+            Assert.Equal("1", _log.RunEvenIfLarge(writer => writer.Add("EVAL", script, "4", "a", "b", "c", "d", $"{round}")));
+    }
+
+    [Theory]
+    [InlineData("SET key LONG", true)]
+    [InlineData("JSON.SET key $ [\"LONG\"]", true)]
+    [InlineData("HSET key FIELDS", true)]
+    [InlineData("HSET key FIELDS another 1", false)]
+    [InlineData("RPUSH key LONG", false)]
+    [InlineData("XADD key * f LONG", false)]
+    public void Only_a_string_or_a_document_of_more_than_a_megabyte_becomes_cold(string create, bool isCold)
+    {
+        var fields = Enumerable.Range(0, DataFileFormat.DocumentFieldsMax).Select(static field => $"f{field} {new string('v', 10_000)}");
+        var line = create.Replace("LONG", new string('v', 1_200_000)).Replace("FIELDS", string.Join(' ', fields));
+        Assert.DoesNotMatch("^-", _log.RunEvenIfLarge(writer => writer.Add(line.Split(' '))));
+        _log.Disk = _disk;
+
+        _log.Do("SET", "other", "1");
+
+        Assert.Equal(isCold, _log.State.Peek("key"u8, 0, ItemAccess.View) is ColdItem);
+        Assert.Equal(isCold, _log.State.TableOf(0)!.Files.SeparableBytes > 1_000_000);
+    }
+
     [Theory]
     [InlineData("SETRANGE # 20000 x", "SORT names BY * ALPHA")]
     [InlineData("SETRANGE # 100000 x", "SORT names BY * ALPHA")]
@@ -202,9 +241,11 @@ public sealed class TieredLimitTests
         _log.Disk = _disk;
     }
 
-    private MemoryUse Limit(long dataMax, EvictionPolicy policy)
+    private MemoryUse Limit(long dataMax, EvictionPolicy policy) => Limit(dataMax, policy, new HeapLimit(MemoryMax, CommandBytes));
+
+    private MemoryUse Limit(long dataMax, EvictionPolicy policy, HeapLimit heap)
     {
-        var limits = new MemoryLimits(new ServerLimits(MemoryMax, 0, 0, new HeapLimit(MemoryMax, CommandBytes), dataMax), policy, 0, 0, 0);
+        var limits = new MemoryLimits(new ServerLimits(heap.DataBytes, 0, 0, heap, dataMax), policy, 0, 0, 0);
         Assert.Equal("OK", _log.RunInternal(writer => SetMemoryLimits.Write(writer, limits)));
         return new MemoryUse(_log.State, limits);
     }
