@@ -108,7 +108,7 @@ internal static class TieringRecorder
     /// <summary>A list of more than a megabyte cannot be cold, nor can a hash with an expiring field.</summary>
     private static void FillTheFloor(RawClient client)
     {
-        var lists = ForAll("EVAL redis.call('RPUSH',KEYS[1],string.rep('v',1100000)) 1 #")[..12];
+        var lists = ForAll("EVAL redis.call('RPUSH',KEYS[1],string.rep('v',550000),string.rep('w',550000)) 1 #")[..12];
         Expect(client, "OOM command not allowed", lists);
         client.Require("FLUSHALL");
 
