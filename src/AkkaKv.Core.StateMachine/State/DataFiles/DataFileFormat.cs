@@ -53,9 +53,11 @@ internal static class DataFileFormat
         var valueBytes = item.SnapshotBytes - SnapshotFormat.ItemHeaderBytes - item.Key.Length;
         if (!includesShort && valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
         if (item is CollectionItem { Index: FieldExpiryIndex or ICacheableCollection }) return false;
-        if (item is RecordItem or ColdItem) return true;
-        var isDocument = item is { Type: ItemType.String or ItemType.Json } or { Type: ItemType.Hash, ElementCount: <= DocumentFieldsMax };
-        return Math.Max(valueBytes, item.MemoryBytes) <= (isDocument ? SeparateBytesMax : CollectionBytesMax);
+        var bytesMax = item is CollectionItem collection && !IsDocument(collection) ? CollectionBytesMax : SeparateBytesMax;
+        return item is RecordItem || Math.Max(valueBytes, item.MemoryBytes) <= bytesMax;
+
+        static bool IsDocument(CollectionItem value) =>
+            value is { Type: ItemType.Json } or { Type: ItemType.Hash, ElementCount: <= DocumentFieldsMax };
     }
 
     /// <summary>Returns the start of the checksum of a value or a key list.</summary>

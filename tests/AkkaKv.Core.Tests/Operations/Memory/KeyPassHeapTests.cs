@@ -22,7 +22,7 @@ public sealed class KeyPassHeapTests
     public KeyPassHeapTests()
     {
         _guard = new ViewGuard(_heap, new Replication.TestClock());
-        foreach (var command in (string[])["SET a", "HSET b field", "SADD c"])
+        foreach (var command in (string[])["SET a", "HSET b field", "HSET c short 1 field"])
             _log.RunEvenIfLarge(writer => writer.Add([.. command.Split(' '), new string('v', ValueBytes)]));
         _log.Disk = _disk;
         _log.Do("DEL", "absent");
