@@ -30,8 +30,10 @@ public sealed partial class TelemetryTests(ApplicationFixture application) : ICl
 
         var names = Figure.All.Select(metric => metric.Name).Concat(PeerMetric.All.Select(metric => metric.Name))
             .Concat(["akkakv.cluster.info", "akkakv.heap.share.limit", "akkakv.heap.share.used"]);
-        values.Remove("akkakv.certificate.remaining"); // The listener also hears the servers of other tests, some of which use TLS.
-        Assert.Equal(names.Order(), values.Keys.Order());
+
+        // The listener also hears the servers of other tests, some of which use TLS or tiering.
+        var heard = values.Keys.Where(static name => name.Split('.')[1] is not ("certificate" or "tiering"));
+        Assert.Equal(names.Order(), heard.Order());
         Assert.Equal(1, values["akkakv.ready"]);
         Assert.True(values["akkakv.log.syncs"] > 0);
         Assert.True(values["akkakv.keys"] > 0);
