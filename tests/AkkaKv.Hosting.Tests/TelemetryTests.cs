@@ -32,7 +32,8 @@ public sealed partial class TelemetryTests(ApplicationFixture application) : ICl
             .Concat(["akkakv.cluster.info", "akkakv.heap.share.limit", "akkakv.heap.share.used"]);
 
         // The listener also hears the servers of other tests, some of which use TLS or tiering.
-        var heard = values.Keys.Where(static name => name.Split('.')[1] is not ("certificate" or "tiering"));
+        var heard = values.Keys.Where(static name =>
+            name != "akkakv.certificate.remaining" && !name.StartsWith("akkakv.tiering.", StringComparison.Ordinal));
         Assert.Equal(names.Order(), heard.Order());
         Assert.Equal(1, values["akkakv.ready"]);
         Assert.True(values["akkakv.log.syncs"] > 0);

@@ -25,8 +25,10 @@ public sealed class DataFileTests
         Assert.Null(loader.Complete());
         Assert.Equal(digest, verifier.Digest);
         Assert.Equal(ItemsOf(_log.State).Select(StateDigest.HashOf), ItemsOf(loaded).Select(StateDigest.HashOf));
-        var frameBytes = 100 + (length / 4096); // Long collections are not separate, and each of their blocks has a frame.
-        Assert.InRange(file.Length, file.KeysOffset + 1, file.ItemBytes + frameBytes);
+
+        // Long collections are not separate, and each of their blocks has a frame.
+        var frameBytes = length > DataFileFormat.CollectionBytesMax ? length / 4096 : 0;
+        Assert.InRange(file.Length, file.KeysOffset + 1, file.ItemBytes + 100 + frameBytes);
     }
 
     [Fact]
