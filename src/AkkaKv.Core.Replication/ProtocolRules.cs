@@ -100,6 +100,9 @@ internal class ProtocolRules
     /// <summary>R38: the limits gain tiering only when all members have it, and lose it only when the data fits without it.</summary>
     public virtual bool GuardsTiering => true;
 
+    /// <summary>R38: a large command has all memory for loads. Otherwise what precedes it in its entry could make it fail.</summary>
+    public virtual bool BeginsEntryWithLargeCommand => true;
+
     /// <summary>R38: in a cache, values that must stay resident displace cold keys from at most half of the floor.</summary>
     public virtual bool DividesFloor => true;
 

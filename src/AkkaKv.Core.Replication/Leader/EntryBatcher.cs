@@ -13,7 +13,7 @@ internal sealed class EntryBatcher(
     /// <summary>Beyond this many uncommitted bytes, throughput limits a long link, and more entries would not hide its latency.</summary>
     private const int ShortBacklogBytesMax = 2 * 1024 * 1024;
 
-    private readonly RequestQueue _requests = new(replicas.OrdinalCount, settings.Operations) { Level = initialLevel };
+    private readonly RequestQueue _requests = new(replicas.OrdinalCount, settings.Operations, rules) { Level = initialLevel };
 
     /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
     private readonly Queue<(LogIndex Index, Instant At)> _uncommitted = new();

@@ -188,7 +188,7 @@ public sealed partial class KeyValueState
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             var commands = request.Commands;
-            if (!_reader.TryRead(ref commands, out var first) || first.Operation is not (LargeCommand or UploadCommit)) continue;
+            if (!_reader.BeginsLarge(commands) || !_reader.TryRead(ref commands, out var first)) continue;
             isUpload = first.Operation is UploadCommit;
             return true;
         }

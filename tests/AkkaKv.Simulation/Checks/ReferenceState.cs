@@ -18,6 +18,7 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
 {
     private readonly SortedDictionary<string, List<(LogIndex Index, string? Value)>> _history = new(StringComparer.Ordinal);
     private readonly HashSet<(long Session, long Sequence)> _executed = [];
+    private readonly OperationReader _reader = new(operations);
     private long _timestamp;
 
     /// <summary>Raised after each request, in the middle of its entry, with the entry's timestamp.</summary>
@@ -41,6 +42,7 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
             Feed = new ChangeFeed { Subscribers = Published },
         };
         _timestamp = entry.Timestamp;
+        if (entry.Kind == EntryKind.Requests) RequireNoLaterLargeCommand(entry.Payload.Span);
         State.MarkPending(entry);
         State.Apply(entry, this);
         foreach (var (key, history) in _history)
@@ -104,6 +106,15 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
             if (!before.SequenceEqual(items.Select(Describe)))
                 throw new SafetyViolationException("a collection changed while a point-in-time view was open");
         };
+    }
+
+    private void RequireNoLaterLargeCommand(ReadOnlySpan<byte> payload)
+    {
+        for (var isFirst = true; RequestCodec.TryRead(ref payload, out var request); isFirst = false)
+        {
+            if (!isFirst && _reader.BeginsLarge(request.Commands))
+                throw new SafetyViolationException("R38: a large command does not begin its entry");
+        }
     }
 
     /// <summary>An index takes memory as far as it is built, and each server builds at its own pace (rule R34).</summary>

@@ -220,6 +220,11 @@ internal static class MutantCatalog
             Rules = static (_, _) => new MutantRules { ResubmitsExecutedCommands = true },
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Scripters = 3 },
         },
+        new("a large command follows other requests in its entry", "R38: a large command")
+        {
+            Rules = static (_, _) => new MutantRules { BatchesLargeCommands = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Scripters = 3 },
+        },
         new("the commit of an upload marks no keys", "stale read")
         {
             Rules = static (_, _) => new MutantRules { UploadsMarkNoKeys = true },

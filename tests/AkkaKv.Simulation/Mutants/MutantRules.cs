@@ -62,6 +62,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool SwitchesTieringAtOnce { get; init; }
 
+    public bool BatchesLargeCommands { get; init; }
+
     public bool EvictsAnyKeyForFloor { get; init; }
 
     public bool AppliesDespiteDamage { get; init; }
@@ -165,6 +167,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool LogsMemoryLimits => !OmitsMemoryLimits;
 
     public override bool GuardsTiering => !SwitchesTieringAtOnce;
+
+    public override bool BeginsEntryWithLargeCommand => !BatchesLargeCommands;
 
     public override bool DividesFloor => !EvictsAnyKeyForFloor;
 

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Replication;
 /// The forwarded requests that are not in an entry yet. The batch grows while the limit of uncommitted entries is reached. Duplicates
 /// within an epoch are dropped here only to keep the log short; exactly-once execution is decided when an entry is applied.
 /// </summary>
-internal sealed class RequestQueue(int replicas, OperationSet known)
+internal sealed class RequestQueue(int replicas, OperationSet known, ProtocolRules rules)
 {
     private readonly Queue<ReadOnlyMemory<byte>> _queue = new();
     private readonly SeenRequests[] _seen = [.. Enumerable.Range(0, replicas).Select(static _ => new SeenRequests())];
@@ -39,6 +39,11 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
                 Add(requests[start..end]);
                 start = next;
             }
+            else if (BeginsEntry(request))
+            {
+                Add(requests[start..end]);
+                start = end;
+            }
 
             end = next;
         }
@@ -56,7 +61,9 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         var count = 0;
         foreach (var requests in _queue)
         {
-            if (length + requests.Length > Limits.EntryBytesTarget) break;
+            var rest = requests.Span;
+            Invariant.Holds(RequestCodec.TryRead(ref rest, out var next));
+            if (length + requests.Length > Limits.EntryBytesTarget || BeginsEntry(next)) break;
             length += requests.Length;
             count++;
         }
@@ -86,6 +93,8 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         _queue.Enqueue(requests);
         Bytes += requests.Length;
     }
+
+    private bool BeginsEntry(in RequestFrame request) => _reader.BeginsLarge(request.Commands) && rules.BeginsEntryWithLargeCommand;
 
     /// <summary>
     /// The sequence numbers that this leader has accepted from one origin's newest session: one bit each, from the lowest pending one.

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -97,6 +98,10 @@ internal sealed class OperationReader
         return false;
     }
 
+    /// <summary>Returns true if valid commands begin with a large one (rule R27).</summary>
+    public bool BeginsLarge(ReadOnlySpan<byte> commands) =>
+        Varint.TryRead(ref commands, out var header) && OperationOf(header) is LargeCommand or UploadCommit;
+
     /// <summary>
     /// Takes one command from the front of <paramref name="commands"/>. At the end or at malformed bytes, it consumes nothing and returns
     /// false. It never throws.
@@ -108,7 +113,7 @@ internal sealed class OperationReader
         if (!Varint.TryRead(ref rest, out var header)) return false;
         var database = header / (2 * OperationTable.CodesMax);
         if (database >= Limits.DatabasesMax) return false;
-        if (Supported.Find((header >> 1) % OperationTable.CodesMax) is not { } operation) return false;
+        if (OperationOf(header) is not { } operation) return false;
         var valueBytesMax = (ulong)Limits.ValueBytesMax;
         if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.UploadedValueBytesMax))
             return false;
@@ -125,6 +130,8 @@ internal sealed class OperationReader
         commands = commands[end..];
         return true;
     }
+
+    private Operation? OperationOf(ulong header) => Supported.Find((header >> 1) % OperationTable.CodesMax);
 
     /// <summary>
     /// Returns the offset after the arguments; -1 at malformed bytes. A server decodes each command four times, so this loop keeps only an
