@@ -70,7 +70,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
 
         // An invalid list of servers is the better explanation of an unknown server id.
         Options = options = StartingRoster.Apply(RosterFile.ExistsIn(options.DataDirectory) ? options : options.Validate()).Validate();
-        Heap = new HeapTable(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.MaxMemory);
+        Heap = new HeapTable(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.MaxMemory, options.Tiering);
         _servers = new ServerList(options.Roster);
         Peers = new PeerAddresses(options.Roster, RosterAddress.ToPeer);
         PortGuard = new ClusterPortGuard(options);

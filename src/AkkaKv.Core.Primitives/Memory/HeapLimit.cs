@@ -8,6 +8,9 @@ namespace AkkaKv.Core;
 /// <param name="CommandBytes">The memory of one command when the data has used up its share.</param>
 internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
 {
+    /// <summary>With tiering, values leave room until a command has this much, but no more than the share divided by the number.</summary>
+    private const long TieredCommandBytes = 128L << 20, SpareDivisor = 8;
+
     /// <summary>The size beyond which nothing may grow the data. A command that begins within its share can end below it.</summary>
     public long HardBytes => DataBytes + CommandBytes;
 
@@ -22,6 +25,12 @@ internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
     /// the memory of the other shares too.
     /// </summary>
     public long CopiedStringBytes => 4 * CommandBytes;
+
+    /// <summary>
+    /// With tiering, the part of the data's share that values leave free. None can be dropped during an entry, which needs it to load
+    /// others (rule R38).
+    /// </summary>
+    public long SpareBytes => Math.Clamp(TieredCommandBytes - CommandBytes, 0, DataBytes / SpareDivisor);
 
     /// <summary>The memory for the data and the command that is being applied.</summary>
     public long TotalBytes => DataBytes + (2 * CommandBytes);

@@ -30,6 +30,9 @@ internal sealed class HeapTable
     private readonly long[] _used = new long[Enum.GetValues<HeapShare>().Length];
     private readonly long _partBytes;
 
+    /// <summary>What the command's share takes from that of the data, see <see cref="HeapLimit.SpareBytes"/>.</summary>
+    private readonly long _spareBytes;
+
     /// <summary>Creates the table of a heap without a limit.</summary>
     public HeapTable()
         : this(UnlimitedBytes, maxMemory: 0)
@@ -38,13 +41,14 @@ internal sealed class HeapTable
 
     /// <param name="heapBytes">The size beyond which an allocation fails.</param>
     /// <param name="maxMemory">The setting <c>max-memory</c>. If it is 0, the data gets three quarters of the heap.</param>
-    public HeapTable(long heapBytes, long maxMemory)
+    public HeapTable(long heapBytes, long maxMemory, bool hasTiering = false)
     {
         var dataBytes = Math.Min(maxMemory > 0 ? maxMemory : heapBytes / 4 * 3, DataBytesMaxIn(heapBytes));
         IsLimited = heapBytes != UnlimitedBytes;
         HeapBytes = heapBytes - (IsLimited ? Math.Clamp(heapBytes - dataBytes - BesideDataBytesMin, 0, HoleBytes) : 0);
         _partBytes = (HeapBytes - dataBytes) / Parts;
         Limit = new HeapLimit(dataBytes, CommandParts * _partBytes);
+        _spareBytes = hasTiering ? Limit.SpareBytes : 0;
     }
 
     /// <summary>The size that is divided: the runtime's limit, less what is kept back for <see cref="HoleBytes">holes</see>.</summary>
@@ -75,11 +79,11 @@ internal sealed class HeapTable
     [MethodImpl(MethodImplOptions.AggressiveInlining)] // Each request asks, and the share is a constant.
     public long LimitOf(HeapShare share, long dataBytes)
     {
-        var unused = Math.Max(0, Limit.DataBytes - dataBytes);
+        var unused = Math.Max(0, Limit.DataBytes - _spareBytes - dataBytes);
         return share switch
         {
-            HeapShare.Data => Limit.DataBytes,
-            HeapShare.Command => 2 * Limit.CommandBytesBeside(dataBytes), // 8 parts, and half of what is unused.
+            HeapShare.Data => Limit.DataBytes - _spareBytes,
+            HeapShare.Command => _spareBytes + (2 * Limit.CommandBytesBeside(dataBytes + _spareBytes)), // 8 parts, and half of unused.
             HeapShare.Clients => (6 * _partBytes) + (unused / 4),
             HeapShare.OldVersions => (3 * _partBytes) + (unused / 8),
             HeapShare.Log => (2 * _partBytes) + (unused / 16),

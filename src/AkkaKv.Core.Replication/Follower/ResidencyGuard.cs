@@ -14,6 +14,8 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
     /// <summary>A checkpoint is due when dirty values fill the room for all values divided by this number.</summary>
     private const int DirtyDivisor = 3;
 
+    private readonly ServerLimits _own = ServerLimits.Of(settings.MemoryBytesMax, settings.LowestMemoryBytesMax, settings.Heap.Limit);
+
     /// <summary>True if a checkpoint should begin, because it lets values leave memory.</summary>
     public bool WantsCheckpoint { get; private set; }
 
@@ -48,6 +50,14 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
         return max - Math.Clamp(unbuilt, 0, max - (max / SlackDivisor));
     }
 
-    private long LimitOf(KeyValueState state) => MemoryFigures.SmallerMax(
-        state.Settings.Override(new MemoryLimit(settings.MemoryBytesMax, settings.EvictionPolicy)).Max, settings.Heap.Limit.DataBytes);
+    /// <summary>Large collections count twice, as without tiering, but the values keep half of their share beside the floor.</summary>
+    private long LimitOf(KeyValueState state)
+    {
+        var configured = state.Settings.Override(new MemoryLimit(settings.MemoryBytesMax, settings.EvictionPolicy)).Max;
+        var (max, tiers) = (MemoryFigures.SmallerMax(configured, _own.Heap.DataBytes - _own.Heap.SpareBytes), state.Tiers);
+        var least = state.MemoryBytes - tiers.SeparableBytes + (MemoryUse.ValueShareOf(max) / 2);
+        return _own.WeightedMax == 0
+            ? max
+            : Math.Min(max, Math.Max(least, _own.MaxBeside(tiers.ResidentCollectionBytes + state.Derived.MemoryBytes)));
+    }
 }

@@ -32,11 +32,11 @@ internal readonly record struct IndexRoom(long New, long All)
         var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : floorMax / EvictionMarginDivisor;
         var belowLimit = limit.Max == 0 ? long.MaxValue : limit.Max + margin - others;
 
-        // With tiering, values give way to the indexes, but only between entries.
+        // With tiering, values give way to the indexes, but only between entries. What they leave free is for loading others.
         var resident = others;
         if (state is { IsTiered: true, MemoryLimits.LocalBytes: var logged, Tiers: var tiers })
         {
-            resident = Math.Min(others - tiers.SavedBytes, own.DataBytes - Math.Max(claimedBytes, logged));
+            resident = Math.Min(others - tiers.SavedBytes + own.SpareBytes, own.DataBytes - Math.Max(claimedBytes, logged));
             others -= tiers.SeparableBytes;
         }
 

@@ -205,7 +205,10 @@ internal sealed class RequestCursor(
         var reserved = Input.ReservedBytes;
         var isPooled = needed <= PooledBytesMax;
         if (!isPooled && IsTooLongForLog(needed))
-            return needed > limits.Current.LargeReadLimits.MemoryBytes ? LargeCommandBudget.MemoryError : MemoryErrors.Command;
+        {
+            var isLimitedByHeap = needed <= limits.Current.LargeReadLimits.MemoryBytes;
+            return isLimitedByHeap ? MemoryErrors.CommandIn(view.State.IsTiered) : LargeCommandBudget.MemoryError;
+        }
 
         // A pooled buffer doubles by itself when it is three quarters full.
         var capacity = isPooled ? (int)BitOperations.RoundUpToPowerOf2((uint)needed / 3 * 4)

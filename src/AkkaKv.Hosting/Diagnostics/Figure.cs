@@ -75,7 +75,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
     [
         Gauge("tiering.active", "With tiering: 1 once all servers have it, so data may exceed memory.", m => m.Tiering.IsActive ? 1 : 0),
         Gauge("tiering.max.data", "With tiering: the smallest max-data of all servers; 0 for none.", m => m.Tiering.DataBytesMax, "By"),
-        Gauge("tiering.resident", "With tiering: data in memory. It normally fills max-memory.", m => m.Tiering.ResidentBytes, "By"),
+        Gauge("tiering.resident", "With tiering: data in memory, normally most of max-memory.", m => m.Tiering.ResidentBytes, "By"),
         Gauge("tiering.required", "With tiering: the part of the data that counts toward max-memory.", m => m.State.RequiredBytes, "By"),
         Gauge("tiering.cold.values", "With tiering: values that are only on disk.", m => m.Tiering.ColdValues),
         Gauge("tiering.damaged.values", "With tiering: cold values that are damaged and not repaired yet.", m => m.Tiering.DamagedValues),

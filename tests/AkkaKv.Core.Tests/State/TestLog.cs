@@ -84,8 +84,9 @@ internal sealed class TestLog : IResultSink
     public string Run(Action<OperationWriter> write) => Run(write, large: null);
 
     /// <summary>Like <see cref="Run(Action{OperationWriter})"/>, but resubmits a command that is too large, as its origin does.</summary>
-    public string RunEvenIfLarge(Action<OperationWriter> write, long workBytes = Limits.TransactionWorkBytesMax) =>
-        Run(write) is var results and not TooLarge ? results : Run(write, LargeLimits with { WorkBytes = workBytes });
+    public string RunEvenIfLarge(
+        Action<OperationWriter> write, long workBytes = Limits.TransactionWorkBytesMax, long memoryBytes = Limits.OrdinaryMemoryBytesMax) =>
+        Run(write) is var results and not TooLarge ? results : Run(write, new LargeCommandLimits(workBytes, memoryBytes));
 
     /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));

@@ -367,7 +367,9 @@ internal sealed class SimulatedCluster
         Build = Servers[id.Ordinal].Build,
         RepairAcrossBuilds = Servers[id.Ordinal].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
-        Heap = id.Ordinal != 1 && Plan.SmallHeapBytes > 0 ? new HeapTable(Plan.SmallHeapBytes, maxMemory: 0) : new HeapTable(),
+        Heap = id.Ordinal != 1 && Plan.SmallHeapBytes > 0
+            ? new HeapTable(Plan.SmallHeapBytes, maxMemory: 0, hasTiering: Servers[id.Ordinal].Tiering.Mode != TieringMode.Off)
+            : new HeapTable(),
         DataBytesMax = Servers[id.Ordinal].Tiering.Mode == TieringMode.Off ? 0 : 1L << 40,
         DropsAllValues = Servers[id.Ordinal].Tiering.Mode == TieringMode.DropsAll,
         EvictionPolicy = Plan.EvictionPolicy,

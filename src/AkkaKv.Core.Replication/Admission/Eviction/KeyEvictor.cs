@@ -82,7 +82,8 @@ internal sealed class KeyEvictor(long seed)
     private void ChooseForFloor(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
     {
         var max = use.Floor.Max;
-        var (bytes, rareBytes) = (use.FloorExcess + (max / MarginDivisor), Math.Min(max / RareDivisor, RareBytesMax));
+        var bytes = (max < use.UnweightedFloorMax ? use.FloorExcess / 2 : use.FloorExcess) + (max / MarginDivisor);
+        var rareBytes = Math.Min(max / RareDivisor, RareBytesMax);
         _sample.Draw(state, use.Policy, bytes, max + use.FloorExcess, FloorSampleMin, isUniform: true);
         var keysPerSample = (double)EvictionSample.CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
         var (stubs, resident) = (0.0, 0.0);

@@ -61,8 +61,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, ProtocolRules ru
     /// <summary>Returns this server's policy, with the smallest limit of all servers. CONFIG SET may have changed both.</summary>
     public MemoryLimit ConfiguredAt(KeyValueState state, Instant now)
     {
-        var collectionBytes = state.IsTiered ? 0 : state.LargeCollectionBytes + state.Derived.MemoryBytes;
-        return new(WantedAt(state, now).Servers.MaxBeside(collectionBytes), settings.EvictionPolicy);
+        // With tiering, large collections lower the limit only when the floor can no longer leave the values their share.
+        var servers = WantedAt(state, now).Servers;
+        var collectionBytes = state.IsTiered
+            ? state.Tiers.FloorCollectionBytes - MemoryUse.ValueShareOf(servers.MaxBeside(0))
+            : state.LargeCollectionBytes;
+        return new(servers.MaxBeside(collectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
     }
 
     /// <summary>Returns the use of memory by the limits that apply to the next command.</summary>

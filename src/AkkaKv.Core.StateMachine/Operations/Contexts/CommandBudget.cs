@@ -101,9 +101,9 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
 
     private readonly LargeCommandLimits? LargeLimits => Large?.Limits ?? _readLimits;
 
-    /// <summary>Returns the memory that the heap has left for a command beside its changes so far.</summary>
+    /// <summary>Returns the memory that the heap has left for a command beside its changes so far, and the values of its entry.</summary>
     public static long HeapLeftIn(ApplyContext log) => log.Features.ChargesTemporaryMemory
-        ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) - log.Databases.UndoLog.AllocatedBytes
+        ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) + log.Loads.BytesLeft - log.Databases.UndoLog.AllocatedBytes
         : UnlimitedBytes;
 
     /// <summary>Begins a command in the log.</summary>

@@ -48,11 +48,10 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     public bool HasExhaustedQuery { get; set; }
 
     /// <summary>The error of a command that has exceeded a limit.</summary>
-    public string Error =>
-        HasExhaustedQuery ? QueryError : !IsOutOfMemory ? TimeError : IsLimitedByHeap ? MemoryErrors.Command : MemoryError;
+    public string Error => HasExhaustedQuery ? QueryError : !IsOutOfMemory ? TimeError : HeapError ?? MemoryError;
 
-    /// <summary>True if the heaps have no more memory for the command than its limit, so that a higher setting would not help.</summary>
-    public bool IsLimitedByHeap { get; init; }
+    /// <summary>The error if the heaps have no more memory than the limit, so that a higher setting would not help; else null.</summary>
+    public string? HeapError { get; init; }
 
     /// <summary>The length of the command's arguments, which an upload holds in memory.</summary>
     public long InputBytes { get; init; }

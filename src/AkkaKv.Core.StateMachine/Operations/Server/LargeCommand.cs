@@ -31,7 +31,7 @@ internal sealed class LargeCommand() : Operation(
         var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.UndoLog)
         {
             InputBytes = x.InputBytes,
-            IsLimitedByHeap = limits.MemoryBytes >= context.Allowance.CommandBytes,
+            HeapError = limits.MemoryBytes >= context.CommandBytesMax ? MemoryErrors.CommandIn(context.Loads.IsLimited) : null,
         };
         var scope = new AtomicScope(ref x);
         operation.Apply(ref x);

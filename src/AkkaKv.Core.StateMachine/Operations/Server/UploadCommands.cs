@@ -58,7 +58,7 @@ internal sealed class UploadChunk() : Operation(
         var offset = (int)x.Integer(4);
         if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.Allowance.CommandBytes), x.Now))
         {
-            x.Reply.Error(length > x.Log.Allowance.CommandBytes ? MemoryErrors.Command : MemoryError);
+            x.Reply.Error(length > x.Log.Allowance.CommandBytes ? MemoryErrors.CommandIn(x.Log.Loads.IsLimited) : MemoryError);
             return;
         }
 

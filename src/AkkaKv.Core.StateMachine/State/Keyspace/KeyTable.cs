@@ -93,6 +93,11 @@ internal sealed class KeyTable
     /// <summary>The part of <see cref="ItemMemory"/> that is in collections which are no records, and so in many small objects.</summary>
     public long LargeCollectionBytes { get; private set; }
 
+    /// <summary>The <see cref="KeySize.SeparableBytes"/> of these collections.</summary>
+    public long SeparableCollectionBytes { get; private set; }
+
+    public static bool IsLargeCollection(Item item) => item.Location.Address.IsObject && item.Type != ItemType.String;
+
     /// <summary>Returns the number of keys that a policy may evict. It never evicts a lock (rule R32).</summary>
     public long EvictableCount(EvictionPolicy policy) => (policy.IsVolatile() ? Expiries.Count : Count) - Expiries.LockCount;
 
@@ -289,8 +294,10 @@ internal sealed class KeyTable
     {
         var memory = sign * item.Memory;
         ItemMemory += memory;
-        if (item.Location.Address.IsObject && item.Type != ItemType.String) LargeCollectionBytes += memory.Bytes;
         if (item.Location.Address.IsObject) OnObjectChanged(item, sign * memory.Bytes, isLinked: sign > 0);
+        if (!IsLargeCollection(item)) return;
+        LargeCollectionBytes += memory.Bytes;
+        SeparableCollectionBytes += sign * KeySize.SeparableBytesOf(item);
     }
 
     private void OnObjectChanged(Item item, long bytes, bool isLinked)

@@ -56,7 +56,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         long? largeInputBytes = large is null ? null : x.InputBytes;
         context.Allowance = MemoryAllowance.For(operation, use.Heap, use.HeapBytes, state.Uploads.MemoryBytes, largeInputBytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
-        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.Allowance.CommandBytes) };
+        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandBytesMax) };
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.
         var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);

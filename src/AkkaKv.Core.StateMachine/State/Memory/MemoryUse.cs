@@ -30,6 +30,9 @@ internal readonly struct MemoryUse
     /// <summary>With tiering, the limit of the resident data, and what can be cold. Both are 0 without it.</summary>
     private readonly long _residentMax, _separableBytes;
 
+    /// <summary>With tiering, the limit of the <see cref="Floor"/> beside its large collections; otherwise 0.</summary>
+    private readonly long _floorMax;
+
     private readonly KeyValueState _state;
     private readonly MemoryLimits _limits;
 
@@ -46,9 +49,12 @@ internal readonly struct MemoryUse
         HeapBytes = Bytes;
         if (!servers.IsTiered || !state.Features.HasCheckpoints) return;
 
-        // Resident values fill the data's share, so a command can borrow none of it.
-        (_residentMax, _separableBytes) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), state.Tiers.SeparableBytes);
-        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, FloorMax + _separableBytes));
+        var tiers = state.Tiers;
+        (_residentMax, _separableBytes) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), tiers.SeparableBytes);
+        _floorMax = MemoryFigures.SmallerMax(UnweightedFloorMax, servers.MaxBeside(tiers.FloorCollectionBytes + limits.LocalBytes));
+        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, _floorMax + _separableBytes));
+
+        // Values may fill the data's share, so a command can borrow none of it. LoadBudget adds what they must leave free.
         HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - OffloadedBytes);
     }
 
@@ -61,8 +67,8 @@ internal readonly struct MemoryUse
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
     public long UnweightedMax { get; }
 
-    /// <summary>The limit of the <see cref="Floor"/>; <see cref="UnweightedMax"/> without tiering.</summary>
-    public long UnweightedFloorMax => _residentMax == 0 ? UnweightedMax : FloorMax;
+    /// <summary>The limit of a <see cref="Floor"/> without large collections; <see cref="UnweightedMax"/> without tiering.</summary>
+    public long UnweightedFloorMax => _residentMax == 0 ? UnweightedMax : _residentMax - ValueShareBytes;
 
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
@@ -74,7 +80,7 @@ internal readonly struct MemoryUse
     public Occupancy Floor => _residentMax == 0 ? Data : Data with
     {
         Bytes = Bytes - _separableBytes,
-        Max = FloorMax,
+        Max = _floorMax,
         StagedBytes = _state.StagedBytes - StagedSeparableBytes,
     };
 
@@ -149,9 +155,7 @@ internal readonly struct MemoryUse
 
     private long StagedSeparableBytes => _state.Staging.Area?.Databases.Tiers.SeparableBytes ?? 0;
 
-    private long FloorMax => _residentMax - ValueShareBytes;
-
-    private long ValueShareBytes => _residentMax / ValueShareDivisor;
+    private long ValueShareBytes => ValueShareOf(_residentMax);
 
     /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
     private long OffloadedBytes => _separableBytes - ValueShareBytes;
@@ -163,8 +167,8 @@ internal readonly struct MemoryUse
     {
         get
         {
-            if (FloorMax == 0) return Max;
-            var max = FloorMax;
+            if (_floorMax == 0) return Max;
+            var max = _floorMax;
             for (var database = 0; database < Limits.DatabasesMax; database++)
             {
                 if (_state.TableOf(database) is not { Expiries: var expiries } table) continue;
@@ -174,4 +178,7 @@ internal readonly struct MemoryUse
             return Math.Min(Max, max);
         }
     }
+
+    /// <summary>Returns the part of <c>max-memory</c> that is for the values that can be cold.</summary>
+    public static long ValueShareOf(long maxMemory) => maxMemory / ValueShareDivisor;
 }

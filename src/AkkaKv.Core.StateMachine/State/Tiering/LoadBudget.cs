@@ -1,29 +1,35 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Bounds the memory and the work that an entry needs for cold values (rule R38). A cheap command can load a large value, which stays in
-/// memory once it has changed. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated
-/// state machine.
+/// Bounds the memory and the work that an entry needs for cold values (rule R38). A value that the entry has read stays loaded while there
+/// is room, and one that it has changed stays in any case. Both take the <see cref="HeapLimit.SpareBytes"/>, and then the memory of the
+/// running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated state
+/// machine.
 /// </summary>
 internal sealed class LoadBudget
 {
-    /// <summary>The size of the <see cref="RecentValues"/> while the data fits into memory, and nothing is charged.</summary>
-    private const long RecentBytesMax = 32 * 1024 * 1024;
+    /// <summary>The room for values while the data fits into memory, and nothing is charged.</summary>
+    private const long UnchargedRoomBytes = 32 * 1024 * 1024;
+
+    /// <summary>This much is not charged, so that any single value can be used on any heap.</summary>
+    private const long FreeBytes = DataFileFormat.SeparateBytesMax;
 
     private readonly RecentValues _recent = new();
 
-    /// <summary>The values that the running command reads. They are counted if it writes.</summary>
-    private readonly List<(ValueIdentity Value, long Bytes, bool IsObject)> _uncounted = [];
+    /// <summary>The smallest heap; null unless all servers have tiering.</summary>
+    private HeapLimit? _heap;
 
-    private long _bytesMax = long.MaxValue;
+    /// <summary>The memory up to which the entry takes on further values. It leaves a command half of its own.</summary>
+    private long _roomBytes = UnchargedRoomBytes;
 
     /// <summary>The memory of the values that the entry may have loaded and changed.</summary>
     private long _changedBytes;
 
-    /// <summary>The memory of the values in <see cref="CountKept"/>, once each.</summary>
-    private long _keptBytes;
+    /// <summary>The memory of the values in <see cref="CountKept"/>, once each, and with all their copies.</summary>
+    private long _keptBytes, _keptCopiesBytes;
 
     private LogIndex _entry;
 
@@ -34,19 +40,32 @@ internal sealed class LoadBudget
     private long _bytesAtStart;
 
     /// <summary>True if all servers have tiering.</summary>
-    public bool IsLimited => _bytesMax != long.MaxValue;
+    public bool IsLimited => _heap is not null;
+
+    /// <summary>What a command has beside its own memory before any value is loaded; 0 without tiering.</summary>
+    public long SpareBytes { get; private set; }
+
+    /// <summary>What is left of the <see cref="SpareBytes"/>; negative if values take some of the command's own memory.</summary>
+    public long BytesLeft => LeftBeside(0);
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
-    public bool IsUsedUp => _changedBytes >= _bytesMax;
+    public bool IsUsedUp => _changedBytes >= _roomBytes || _keptCopiesBytes >= _heap?.CommandBytes / 2;
 
     /// <summary>True if the entry has changed more indexed documents than fit into a command's memory, beyond any single value.</summary>
-    public bool IsOverdrawn => (_keptBytes - DataFileFormat.SeparateBytesMax) / 2 > _bytesMax;
+    public bool IsOverdrawn => _keptBytes - FreeBytes > _heap?.CommandBytes;
+
+    private long HeldBytes => _changedBytes + _recent.Bytes;
 
     public void BeginEntry(LogIndex entry, MemoryLimits? limits, Databases databases, Features features)
     {
-        (_entry, _bytesMax, _changedBytes, _keptBytes, _bytesAtStart) = (entry, long.MaxValue, 0, 0, 0);
+        (_entry, _changedBytes, _keptBytes, _keptCopiesBytes, _bytesAtStart) = (entry, 0, 0, 0, 0);
+        (_heap, SpareBytes, _roomBytes) = (null, 0, UnchargedRoomBytes);
         if (limits is { Servers: { IsTiered: true, Heap: var heap }, LocalBytes: var local })
-            (_bytesMax, _filledBytes) = (heap.CommandBytes / 2, heap.DataBytes - local);
+        {
+            (_heap, SpareBytes, _filledBytes) = (heap, heap.SpareBytes, heap.DataBytes - local);
+            _roomBytes = SpareBytes + (heap.CommandBytes / 2);
+        }
+
         if (limits is not null) _bytesAtStart = ResidentBytesOf(databases, features);
     }
 
@@ -67,17 +86,25 @@ internal sealed class LoadBudget
     public bool AppliesTo(KeyTable table) => IsLimited || table.Heap.Stubs.Count > 0;
 
     /// <summary>Called before a command reads a key that is no argument. Returns the work, which has been charged.</summary>
-    public long UseUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key) =>
-        AppliesTo(x.Keyspace.Table) && Find(x, key) is { } item && MayBeCold(item) ? Use(ref x, item) : 0;
+    public long UseUnnamed(ref Execution x, scoped ReadOnlySpan<byte> key)
+    {
+        var table = x.Keyspace.Table;
+        if (!AppliesTo(table) || Find(table, key) is not { } item || !MayBeCold(item)) return 0;
+        if (IsFull(x) && !_recent.Contains(ValueIdentity.Of(table, item))) _recent.Overflow();
+        return Use(ref x, item);
+    }
 
-    /// <summary>Runs a command if its values fit. Any single value does.</summary>
+    /// <summary>Runs a command if its values fit.</summary>
     public void Run(Operation operation, ref Execution x)
     {
-        var (databases, writes) = (x.Log.Databases, x.Log.Databases.Observers.Writes);
-        var named = operation.Is(CommandFlags.Script | CommandFlags.Composed) ? default : UseNamed(operation, ref x);
-        if (!IsLimited || TryAdmit(operation.ValueUse, named, ref x.Budget)) operation.Run(ref x);
-        if (IsLimited && databases.Observers.Writes != writes) CountChanges(databases);
-        _uncounted.Clear();
+        // MOVE and COPY leave another database selected.
+        var (table, observers, writes) = (x.Keyspace.Table, x.Log.Databases.Observers, x.Log.Databases.Observers.Writes);
+        var readsValues = !operation.Is(CommandFlags.Script | CommandFlags.Composed) && !operation.IgnoresValues(x.Arguments);
+        if (readsValues && !TryAdmit(operation, ref x)) return;
+        operation.Run(ref x);
+        if (!IsLimited || observers.Writes == writes || _recent.Bytes == 0) return;
+        if (readsValues) CountChanges(operation, x.Arguments, table);
+        if (IsFull(x)) _recent.Overflow();
     }
 
     /// <summary>Counts a value that an index or a patch may load and keep.</summary>
@@ -85,40 +112,54 @@ internal sealed class LoadBudget
     public void CountKept(Item? item, int holders)
     {
         if (!IsLimited || item is null || !MayBeCold(item)) return;
-        _changedBytes += holders * item.MemoryBytes;
+        _keptCopiesBytes += holders * item.MemoryBytes;
         _keptBytes += item.MemoryBytes;
     }
 
     /// <summary>Returns what a pass over all keys must charge for reading a value, in elements.</summary>
     public long ElementsToRead(Item item) => IsLimited && MayBeCold(item) ? ValueLoad.WorkOf(item) / Limits.ElementWorkBytes : 0;
 
-    private static Item? Find(scoped in Execution x, scoped ReadOnlySpan<byte> key) =>
-        x.Keyspace.Table.FindStored(key, x.Keyspace.Table.Hash(key));
+    private static Item? Find(KeyTable table, scoped ReadOnlySpan<byte> key) => table.FindStored(key, table.Hash(key));
 
     /// <summary>What this entry has written is resident.</summary>
     private bool MayBeCold(Item item) => item.Version != _entry && DataFileFormat.IsSeparate(item);
 
-    /// <summary>Values that are used in turn and do not stay loaded cost work instead of memory.</summary>
-    private bool TryAdmit(ValueUse use, Totals named, ref CommandBudget budget)
+    /// <summary>Returns true if the values that have only been read must give way.</summary>
+    private bool IsFull(scoped in Execution x) => HeldBytes + (IsLimited ? x.Log.Databases.UndoLog.AllocatedBytes : 0) >= _roomBytes;
+
+    private bool HasRoomFor(long bytes) => HeldBytes + bytes <= _roomBytes + FreeBytes;
+
+    private long LeftBeside(long bytes) => IsLimited ? SpareBytes - Math.Max(0, HeldBytes + bytes - FreeBytes) : 0;
+
+    /// <summary>Lists the values that a command names. Returns false if it has been refused.</summary>
+    private bool TryAdmit(Operation operation, ref Execution x)
     {
-        if (named.Bytes <= DataFileFormat.SeparateBytesMax) return true;
-        return use == ValueUse.InTurn && named.Bytes > _bytesMax
-            ? budget.TryChargeElements(named.Work / Limits.ElementWorkBytes)
-            : budget.TryHold(named.Bytes - DataFileFormat.SeparateBytesMax);
+        var named = VisitNamed(operation, ref x, lists: false);
+        if (named.UnlistedBytes == 0) return true;
+        if (IsFull(x) || !HasRoomFor(named.UnlistedBytes))
+        {
+            _recent.Overflow();
+            named.UnlistedBytes = named.Bytes;
+        }
+
+        // Values that are used in turn need not stay loaded, and then cost work instead of memory.
+        if (!HasRoomFor(named.UnlistedBytes) && (operation.ValueUse == ValueUse.InTurn || !IsLimited))
+            return !IsLimited || x.Budget.TryChargeElements(named.Work / Limits.ElementWorkBytes);
+        if (IsLimited && !x.Budget.TryFit(BytesLeft - LeftBeside(named.UnlistedBytes))) return false;
+        VisitNamed(operation, ref x, lists: true);
+        return !IsLimited || x.Budget.TryHold(0); // The reply has less room now.
     }
 
-    private Totals UseNamed(Operation operation, ref Execution x)
+    private Totals VisitNamed(Operation operation, ref Execution x, bool lists)
     {
-        if (operation.IgnoresValues(x.Arguments)) return default;
         var (table, totals) = (x.Keyspace.Table, default(Totals));
         foreach (var key in operation.Keys.In(x.Arguments))
         {
-            if (Find(x, key) is not { } item) continue;
+            if (Find(table, key) is not { } item) continue;
             if (MayBeCold(item))
             {
-                totals.Work += ValueLoad.WorkOf(item) - Use(ref x, item);
-                totals.Bytes += item.MemoryBytes;
-                _uncounted.Add((ValueIdentity.Of(table, item), item.MemoryBytes, item.Location.Address.IsObject));
+                if (lists) Use(ref x, item);
+                else totals.Add(item, isListed: _recent.Contains(ValueIdentity.Of(table, item)));
             }
 
             if (operation.ValueUse == ValueUse.First && !item.IsExpired(x.ExpiryTime)) break;
@@ -127,27 +168,30 @@ internal sealed class LoadBudget
         return totals;
     }
 
-    /// <summary>The first values of an entry are free, because busy collections would otherwise pay in every entry.</summary>
+    /// <summary>The first values of an entry cost no work, because busy collections would otherwise pay in every entry.</summary>
     private long Use(ref Execution x, Item item)
     {
-        var isNew = _recent.TryAdd(x.Keyspace.Table, item, IsLimited ? _bytesMax : RecentBytesMax);
-        var work = isNew && IsLimited && _recent.HasOverflowed ? ValueLoad.WorkOf(item) : 0;
+        var work = _recent.TryAdd(x.Keyspace.Table, item) && IsLimited && _recent.HasOverflowed ? ValueLoad.WorkOf(item) : 0;
         x.Budget.ChargeBytes(work);
         return work;
     }
 
-    private void CountChanges(Databases databases)
+    /// <summary>A value that a write has only read counts too, because another key may share its memory now.</summary>
+    private void CountChanges(Operation operation, RequestArguments arguments, KeyTable table)
     {
-        foreach (var (value, bytes, isObject) in _uncounted)
+        foreach (var key in operation.Keys.In(arguments))
         {
-            if (!_recent.TryCount(value)) continue;
-            _changedBytes += bytes;
-            if (isObject) databases.UndoLog.Reserve(bytes); // It counts the changed records by itself.
+            var value = new ValueIdentity(table, table.Hash(key));
+            if (!_recent.Contains(value)) continue;
+            _changedBytes += _recent.Count(value);
+            if (table.FindStored(key, value.Hash) is not { } item || !MayBeCold(item)) _recent.Remove(value);
         }
     }
 
     /// <summary>The values that one command names.</summary>
-    /// <param name="Bytes">The memory of those that it reads.</param>
-    /// <param name="Work">The work of loading them, without what has been charged.</param>
-    private record struct Totals(long Bytes, long Work);
+    private record struct Totals(long Bytes, long UnlistedBytes, long Work)
+    {
+        public void Add(Item item, bool isListed) => this = new Totals(
+            Bytes + ValueLoad.BytesOf(item), UnlistedBytes + (isListed ? 0 : ValueLoad.BytesOf(item)), Work + ValueLoad.WorkOf(item));
+    }
 }

@@ -1,48 +1,65 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The separate values that the current entry has used last (rule R38). The cold ones stay loaded, so that a script does not read them for
-/// each call. Which values are listed does not depend on which are cold.
+/// The separate values that the current entry has read (rule R38). The cold ones stay loaded, so that a script does not read them for each
+/// call. Which values are listed does not depend on which are cold.
 /// </summary>
 internal sealed class RecentValues
 {
-    private readonly Dictionary<ValueIdentity, bool> _isCounted = [];
+    private readonly Dictionary<ValueIdentity, Listed> _values = [];
     private ValueStore? _store;
-    private long _bytes;
+
+    /// <summary>The memory of the listed values, as if all were cold.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>True once values have been let go, so that any further one may be read for a second time.</summary>
     public bool HasOverflowed { get; private set; }
 
-    /// <summary>Lists a value, and returns false if it is listed already.</summary>
-    /// <param name="bytesMax">If the other values have this size, they are let go.</param>
-    public bool TryAdd(KeyTable table, Item item, long bytesMax)
-    {
-        if (_isCounted.ContainsKey(ValueIdentity.Of(table, item))) return false;
-        if (_bytes >= bytesMax)
-        {
-            Clear();
-            HasOverflowed = true;
-        }
+    public bool Contains(ValueIdentity value) => _values.ContainsKey(value);
 
-        _isCounted[ValueIdentity.Of(table, item)] = false;
-        _bytes += ValueLoad.BytesOf(item);
-        if (item is ColdItem cold) (_store = cold.Address.File.Store).Keep(cold);
+    /// <summary>Lists a value, and returns false if it is listed already.</summary>
+    public bool TryAdd(KeyTable table, Item item)
+    {
+        var cold = item as ColdItem;
+        if (!_values.TryAdd(ValueIdentity.Of(table, item), new Listed(ValueLoad.BytesOf(item), cold?.Address))) return false;
+        Bytes += ValueLoad.BytesOf(item);
+        if (cold is not null) (_store = cold.Address.File.Store).Keep(cold);
         return true;
     }
 
-    /// <summary>Returns true once for each copy of a value that may have been loaded.</summary>
-    public bool TryCount(ValueIdentity value)
+    /// <summary>Returns the memory of a listed value once for each copy that may have been loaded, and otherwise 0.</summary>
+    public long Count(ValueIdentity value)
     {
-        if (_isCounted.TryGetValue(value, out var isCounted)) _isCounted[value] = true;
-        return !isCounted;
+        if (!_values.TryGetValue(value, out var listed) || listed.IsCounted) return 0;
+        _values[value] = listed with { IsCounted = true };
+        return listed.Bytes;
+    }
+
+    /// <summary>Lets go of a value that its key no longer has.</summary>
+    public void Remove(ValueIdentity value)
+    {
+        if (!_values.Remove(value, out var listed)) return;
+        Bytes -= listed.Bytes;
+        if (listed.Address is { } address) _store!.Release(address);
+    }
+
+    /// <summary>Lets go of all values, although the entry may need them again.</summary>
+    public void Overflow()
+    {
+        if (_values.Count == 0) return;
+        Clear();
+        HasOverflowed = true;
     }
 
     public void Clear()
     {
-        _isCounted.Clear();
+        _values.Clear();
         _store?.ReleaseKept();
-        (_store, _bytes, HasOverflowed) = (null, 0, false);
+        (_store, Bytes, HasOverflowed) = (null, 0, false);
     }
+
+    /// <param name="Address">Null if the value is resident on this server.</param>
+    private readonly record struct Listed(long Bytes, ValueAddress? Address, bool IsCounted = false);
 }
 
 /// <summary>Identifies a value from before the current entry.</summary>

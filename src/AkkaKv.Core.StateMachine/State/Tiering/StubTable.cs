@@ -25,6 +25,9 @@ internal sealed class StubTable
     /// <summary>By how much the linked stubs are smaller than their items would be.</summary>
     public long SavedBytes { get; private set; }
 
+    /// <summary>The part of that in <see cref="KeyTable.LargeCollectionBytes"/>.</summary>
+    public long SavedCollectionBytes { get; private set; }
+
     /// <summary>The files that linked stubs refer to.</summary>
     public IEnumerable<ValueFile> Files => _numbers.Where(file => _counts[file.Value] > 0).Select(static file => file.Key);
 
@@ -64,6 +67,7 @@ internal sealed class StubTable
         _counts[NumberOf(item.Address.File)] += sign;
         Count += sign;
         SavedBytes += sign * SavedBy(item);
+        if (KeyTable.IsLargeCollection(item)) SavedCollectionBytes += sign * SavedBy(item);
     }
 
     /// <summary>Keeps the <see cref="Files"/> on disk; null if there are none.</summary>

@@ -7,13 +7,18 @@ namespace AkkaKv.Core.State;
 /// <param name="DirtyBytes">The part of that which needs another checkpoint first.</param>
 /// <param name="SavedBytes">The part that is cold on this server.</param>
 /// <param name="Stubs">The number of cold values.</param>
-internal readonly record struct TierSize(long SeparableBytes, long DirtyBytes, long SavedBytes, long Stubs)
+/// <param name="FloorCollectionBytes">What the <see cref="KeyTable.LargeCollectionBytes"/> take if all separate values are cold.</param>
+/// <param name="ResidentCollectionBytes">What they take on this server.</param>
+internal readonly record struct TierSize(
+    long SeparableBytes, long DirtyBytes, long SavedBytes, long Stubs, long FloorCollectionBytes, long ResidentCollectionBytes)
     : IAdditionOperators<TierSize, TierSize, TierSize>
 {
     public static TierSize operator +(TierSize left, TierSize right) => new(
         left.SeparableBytes + right.SeparableBytes, left.DirtyBytes + right.DirtyBytes, left.SavedBytes + right.SavedBytes,
-        left.Stubs + right.Stubs);
+        left.Stubs + right.Stubs, left.FloorCollectionBytes + right.FloorCollectionBytes,
+        left.ResidentCollectionBytes + right.ResidentCollectionBytes);
 
-    public static TierSize Of(KeyTable table) =>
-        new(table.Files.SeparableBytes, table.Files.DirtySeparableBytes, table.Heap.Stubs.SavedBytes, table.Heap.Stubs.Count);
+    public static TierSize Of(KeyTable table) => new(
+        table.Files.SeparableBytes, table.Files.DirtySeparableBytes, table.Heap.Stubs.SavedBytes, table.Heap.Stubs.Count,
+        table.LargeCollectionBytes - table.SeparableCollectionBytes, table.LargeCollectionBytes - table.Heap.Stubs.SavedCollectionBytes);
 }

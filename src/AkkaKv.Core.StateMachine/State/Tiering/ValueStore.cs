@@ -116,11 +116,16 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
         }
     }
 
-    /// <summary>Has a value stay in memory from its next load until <see cref="ReleaseKept"/>.</summary>
+    /// <summary>Has a value stay in memory from its next load until it is released.</summary>
     public void Keep(ColdItem item)
     {
         if (ForEntry?.ValueAt(item.Address) is not null) return;
         lock (_lock) _kept[item.Address] = Share(item);
+    }
+
+    public void Release(ValueAddress kept)
+    {
+        lock (_lock) _kept.Remove(kept);
     }
 
     public void ReleaseKept()

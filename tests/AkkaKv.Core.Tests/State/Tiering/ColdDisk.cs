@@ -68,13 +68,18 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
         _isLoading = wasLoading;
     }
 
-    private void DropAll(KeyValueState state)
+    public void WriteCheckpoint(KeyValueState state)
     {
-        state.Residency ??= new Residency(state, Values);
         var limits = new CleaningLimits(FileBytesMax: 1 << 20, CopiedBytesMax: 0, IsSpaceLow: false);
         var (view, tables) = state.OpenCheckpoint(new CleaningPlan(state, limits, static _ => true));
         using (view) tables.ForEach(table => Write(table, state.AppliedIndex));
         Values.OnCheckpointWritten();
+    }
+
+    private void DropAll(KeyValueState state)
+    {
+        state.Residency ??= new Residency(state, Values);
+        WriteCheckpoint(state);
         for (var steps = 0; state.Residency.Step(bytesMax: 0); steps++) Assert.InRange(steps, 0, 100_000);
     }
 

@@ -12,11 +12,12 @@ public sealed class FloorEvictionTests
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
     private readonly KeyEvictor _evictor = new(seed: 1);
     private EvictionPolicy _policy = EvictionPolicy.AllKeysLru;
+    private long _lowestMax;
 
     public FloorEvictionTests() => Write("cold", Keys, length: 2000);
 
-    private MemoryUse Use => new(
-        _log.State, new MemoryLimits(new ServerLimits(MemoryMax, 0, 0, new HeapLimit(MemoryMax, MemoryMax), 1L << 40), _policy, 0, 0, 0));
+    private MemoryUse Use => new(_log.State, new MemoryLimits(
+        ServerLimits.Of(MemoryMax, _lowestMax, new HeapLimit(MemoryMax, MemoryMax), 1L << 40), _policy, 0, 0, 0));
 
     [Theory]
     [InlineData(1, 800_000, 0)]
@@ -28,6 +29,20 @@ public sealed class FloorEvictionTests
 
         Assert.Equal((Keys, MemoryPressure.None), (CountOf("cold", Keys), Use.Pressure));
         Assert.InRange(CountOf("hash", count), keptMin, count - 1);
+    }
+
+    [Fact]
+    public void Large_collections_count_twice_toward_the_floor_unless_they_can_be_cold()
+    {
+        _lowestMax = MemoryMax / 3;
+        for (var key = 0; key < 100; key++) _log.Do("HSET", $"document{key}", "field", new string('v', 10_000));
+        Assert.Equal(MemoryMax * 3 / 4, Use.Floor.Max);
+
+        WriteResident(count: 200, length: 5_000);
+
+        Assert.InRange(Use.Floor.Bytes + _log.State.Tiers.FloorCollectionBytes, MemoryMax * 0.95, MemoryMax);
+        Assert.InRange(Use.Floor.Max, _lowestMax, MemoryMax * 0.72);
+        Assert.Equal(Keys + 100, CountOf("cold", Keys) + CountOf("document", 100));
     }
 
     [Fact]

@@ -58,25 +58,22 @@ public sealed class TieredLimitTests
     [MemberData(nameof(CheapWrites))]
     public void One_entry_makes_a_bounded_amount_of_cold_data_resident(string create, string change)
     {
-        Fill(create);
+        var count = create.Contains(" 20000 ", StringComparison.Ordinal) ? 10 * Keys : 2 * Keys;
+        Fill(create, count);
         Limit(1L << 40, EvictionPolicy.NoEviction);
-        var commands = ForAllKeys(change);
-        var script = string.Concat(commands.Select(static line => $"redis.pcall('{line.Replace(" ", "','")}') "));
-        Action<OperationWriter>[] entries =
+        var (commands, before) = (ForAllKeys(change, count), _log.State.ResidentBytes);
+        var call = $"'{change.Replace(" ", "','").Replace("#", "key' .. i .. ':")}'";
+        Action<OperationWriter>[] atomic =
         [
             writer => writer.Transaction([], commands),
-            writer => writer.Add("EVAL", script, "0"),
-            writer => Array.ForEach(commands, line => writer.Add(line.Split(' '))),
+            writer => writer.Add("EVAL", $"for i = 0, {count - 1} do redis.pcall({call}) end", "0"),
         ];
 
-        foreach (var entry in entries)
-        {
-            var before = _log.State.ResidentBytes;
-            _log.RunEvenIfLarge(entry);
-            Assert.InRange(_disk.ResidentAfterEntry - before, long.MinValue, 2 * CommandBytes);
-        }
+        foreach (var entry in atomic)
+            Assert.Equal($"-{MemoryErrors.TieredCommand}", _log.RunEvenIfLarge(entry, workBytes: 1 << 30));
 
-        Assert.DoesNotMatch("^-", _log.LastResults);
+        Assert.DoesNotMatch("^-", _log.Run(writer => Array.ForEach(commands, line => writer.Add(line.Split(' ')))));
+        Assert.InRange(_disk.ResidentAfterEntry - before, CommandBytes / 2, 2 * CommandBytes);
     }
 
     /// <summary>Job queues and the journal do this. If the script were refused once, its collections could never grow again.</summary>
@@ -162,9 +159,9 @@ public sealed class TieredLimitTests
         Fill("RPUSH # a LONG");
         Limit(1L << 40, EvictionPolicy.NoEviction);
 
-        _log.RunEvenIfLarge(static writer => writer.Transaction([], ForAllKeys("SORT key0: BY nosort LIMIT 0 1 STORE #first")));
+        _log.RunEvenIfLarge(static writer => writer.Transaction([], ForAllKeys("SORT key0: BY nosort LIMIT 0 1 STORE #first", 2 * Keys)));
 
-        Assert.Equal(2 * Keys, _log.State.TableOf(0)!.Count);
+        Assert.Equal(3 * Keys, _log.State.TableOf(0)!.Count);
     }
 
     [Fact]
@@ -173,10 +170,9 @@ public sealed class TieredLimitTests
         Fill("RPUSH # a LONG");
         Limit(1L << 40, EvictionPolicy.NoEviction);
         var round = Enumerable.Range(1, 6).Select(static key => $"LLEN key{key}:").Append("SORT key0: BY nosort LIMIT 0 1 STORE first");
+        string[] commands = [.. Enumerable.Repeat(round, 2 * Keys).SelectMany(static all => all)];
 
-        var reply = _log.RunEvenIfLarge(writer => writer.Transaction([], [.. Enumerable.Repeat(round, 10).SelectMany(static all => all)]));
-
-        Assert.Matches("^-.*memory", reply);
+        Assert.Matches("^-.*memory", _log.RunEvenIfLarge(writer => writer.Transaction([], commands), workBytes: 1 << 30));
     }
 
     [Theory]
@@ -202,7 +198,7 @@ public sealed class TieredLimitTests
     public void A_pinned_read_needs_memory_for_its_largest_cold_value(string create, string command)
     {
         _log.Do("FT.CREATE index SCHEMA b TAG".Split(' '));
-        Array.ForEach(create.Split('|'), Fill);
+        foreach (var line in create.Split('|')) Fill(line);
         Limit(1L << 40, EvictionPolicy.NoEviction);
         var reads = _disk.Values.Reads;
 
@@ -233,11 +229,12 @@ public sealed class TieredLimitTests
         Assert.Equal("1", _log.Do("LLEN", "key1:"));
     }
 
-    private static string[] ForAllKeys(string command) => [.. Enumerable.Range(0, Keys).Select(key => command.Replace("#", $"key{key}:"))];
+    private static string[] ForAllKeys(string command, int count = Keys) =>
+        [.. Enumerable.Range(0, count).Select(key => command.Replace("#", $"key{key}:"))];
 
-    private void Fill(string command)
+    private void Fill(string command, int count = Keys)
     {
-        foreach (var line in ForAllKeys(command)) _log.Do(line.Replace("LONG", new string('v', 100_000)).Split(' '));
+        foreach (var line in ForAllKeys(command, count)) _log.Do(line.Replace("LONG", new string('v', 100_000)).Split(' '));
         _log.Disk = _disk;
     }
 

@@ -36,7 +36,8 @@ public sealed class TieredStagingTests
             while (Writer.HasFragments) Writer.WriteFragment();
         }
 
-        var restore = Stage(afterChunk: () => Assert.InRange(disk.ResidentAfterEntry - _log.State.ResidentBytes, 0, CommandBytes));
+        var bytesMax = CommandBytes + Tiered.Servers.Heap.SpareBytes;
+        var restore = Stage(afterChunk: () => Assert.InRange(disk.ResidentAfterEntry - _log.State.ResidentBytes, 0, bytesMax));
 
         Assert.Equal($"{Keys}", _log.Do(restore.Commit));
         Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal($"{Length + 1}", _log.Do("STRLEN", $"{key}")));
