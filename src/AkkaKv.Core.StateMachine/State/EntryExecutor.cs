@@ -48,7 +48,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     {
         (context.Index, context.Timestamp) = (entry.Index, entry.Timestamp);
         _isFirst = true;
-        context.Loads.BeginEntry(entry.Index, state.MemoryLimits, _databases, context.Features);
+        var use = state.MemoryLimits is { } limits ? new MemoryUse(state, limits) : default(MemoryUse?);
+        context.Loads.BeginEntry(entry.Index, use, _databases, context.Features);
         _databases.Removals.Begin(entry.Index, context.Features);
         _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : _databases.Budget;

@@ -64,11 +64,11 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
         }
-        else if (!isClientWrite || !MayPassHardLimit(operation, isLarge: large is not null, use))
+        else if (!isClientWrite || !MayPassHardLimit(command, isLarge: large is not null, use))
         {
             Apply(operation, large, ref x);
         }
-        else if (!TryApplyWithinHardLimit(operation, large, ref x))
+        else if (!TryApplyWithinHardLimit(operation, large, use, ref x))
         {
             if (waits) return false;
             x.Reply.Error(MemoryErrors.HardLimit);
@@ -79,12 +79,14 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
     /// <summary>
     /// Below the hard limit, the memory of an ordinary command bounds its growth. That of a command with an undo log does not, because
-    /// copies and sparse values count as more than they allocate.
+    /// copies and sparse values count as more than they allocate. A removal can grow only the floor: a short value is never cold.
     /// </summary>
-    private static bool MayPassHardLimit(Operation operation, bool isLarge, in MemoryUse use)
+    private static bool MayPassHardLimit(in OperationFrame command, bool isLarge, in MemoryUse use)
     {
-        var hasUndoLog = isLarge || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
-        return (hasUndoLog || use.IsAtHardLimit) && !operation.OnlyRemoves;
+        var operation = command.Operation;
+        if (operation.OnlyRemoves)
+            return use.IsAtHardLimit && use.IsTiered && !operation.Keys.IsWholeStore && !operation.IgnoresValues(command.Arguments);
+        return isLarge || use.IsAtHardLimit || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
     }
 
     /// <summary>The work is in proportion to the deletions, because each hole in a slab takes one record.</summary>
@@ -109,17 +111,21 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         else operation.Apply(ref x);
     }
 
-    /// <summary>Returns false if the command has grown the data too far. It is then rolled back, and has no reply.</summary>
-    private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, ref Execution x)
+    /// <summary>Returns false if the command has grown the data or its floor too far. It is then rolled back, and has no reply.</summary>
+    private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, in MemoryUse use, ref Execution x)
     {
         var before = UnboundedBytes();
+        var separableBefore = use.IsTiered ? context.Databases.Tiers.SeparableBytes : 0;
+        var floorGrowthMax = use.FloorGrowthBytes;
         var replyStart = x.Reply.Length;
         var savepoint = context.Databases.BeginScope(x.Features);
         Apply(operation, large, ref x);
 
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
         if (large is null && x.Budget.IsExceeded) x.Budget.RefuseAsTooLarge();
-        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() - before > context.Allowance.GrowthBytes;
+        var growth = UnboundedBytes() - before;
+        var hasFloorGrown = use.IsTiered && growth + separableBefore - context.Databases.Tiers.SeparableBytes > floorGrowthMax;
+        var hasGrown = !x.Budget.IsRefused && (hasFloorGrown || (growth > context.Allowance.GrowthBytes && !operation.OnlyRemoves));
         context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
         if (hasGrown) x.Reply.Truncate(replyStart);
         x.Budget.BeginCommand(operation);

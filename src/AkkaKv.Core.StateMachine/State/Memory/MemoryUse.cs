@@ -68,16 +68,16 @@ internal readonly struct MemoryUse
     public long UnweightedMax { get; }
 
     /// <summary>The limit of a <see cref="Floor"/> without large collections; <see cref="UnweightedMax"/> without tiering.</summary>
-    public long UnweightedFloorMax => _residentMax == 0 ? UnweightedMax : _residentMax - ValueShareBytes;
+    public long UnweightedFloorMax => IsTiered ? _residentMax - ValueShareBytes : UnweightedMax;
 
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
 
     /// <summary>All data. With tiering, its limit is <c>max-data</c>.</summary>
-    public Occupancy Data => new(Bytes, _residentMax == 0 ? Max : UnweightedMax, _state.StagedBytes, _state.Shard?.Incoming is not null);
+    public Occupancy Data => new(Bytes, IsTiered ? UnweightedMax : Max, _state.StagedBytes, _state.Shard?.Incoming is not null);
 
     /// <summary>The data without what can be cold. Without tiering, that is all <see cref="Data"/>.</summary>
-    public Occupancy Floor => _residentMax == 0 ? Data : Data with
+    public Occupancy Floor => !IsTiered ? Data : Data with
     {
         Bytes = Bytes - _separableBytes,
         Max = _floorMax,
@@ -85,10 +85,21 @@ internal readonly struct MemoryUse
     };
 
     /// <summary>What can be cold outside the staging area; 0 without tiering.</summary>
-    public long LiveSeparableBytes => _residentMax == 0 ? 0 : _separableBytes - StagedSeparableBytes;
+    public long LiveSeparableBytes => IsTiered ? _separableBytes - StagedSeparableBytes : 0;
 
     /// <summary>With tiering, the bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
-    public long FloorExcess => _residentMax == 0 ? 0 : Math.Max(-RoomInHeap, Floor.Excess - _state.SessionBytes);
+    public long FloorExcess => IsTiered ? Math.Max(-RoomInHeap, Floor.Excess - _state.SessionBytes) : 0;
+
+    public bool IsTiered => _residentMax > 0;
+
+    /// <inheritdoc cref="MemoryLimits.LocalBytes"/>
+    public long LocalBytes => _limits.LocalBytes;
+
+    /// <summary>With tiering, the <see cref="HeapLimit.SpareBytes"/> that the floor has not taken.</summary>
+    public long SpareBytes => Math.Clamp(Heap.DataBytes - Floor.Bytes, 0, Heap.SpareBytes);
+
+    /// <summary>With tiering, by how much the floor may grow until it reaches the hard limit.</summary>
+    public long FloorGrowthBytes => Math.Max(0, Heap.HardBytes - (Bytes - OffloadedBytes));
 
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
     public long UncountedBytes => Math.Max(0, OffloadedBytes);

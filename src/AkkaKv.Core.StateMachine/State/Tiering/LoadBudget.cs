@@ -5,9 +5,9 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Bounds the memory and the work that an entry needs for cold values (rule R38). A value that the entry has read stays loaded while there
-/// is room, and one that it has changed stays in any case. Both take the <see cref="HeapLimit.SpareBytes"/>, and then the memory of the
-/// running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated state
-/// machine.
+/// is room, and one that it has changed stays in any case. They and the undo log take the <see cref="HeapLimit.SpareBytes"/>, and then the
+/// memory of the running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated
+/// state machine.
 /// </summary>
 internal sealed class LoadBudget
 {
@@ -42,11 +42,8 @@ internal sealed class LoadBudget
     /// <summary>True if all servers have tiering.</summary>
     public bool IsLimited => _heap is not null;
 
-    /// <summary>What a command has beside its own memory before any value is loaded; 0 without tiering.</summary>
+    /// <summary>The memory for values and undo records beside a command's own; 0 without tiering.</summary>
     public long SpareBytes { get; private set; }
-
-    /// <summary>What is left of the <see cref="SpareBytes"/>; negative if values take some of the command's own memory.</summary>
-    public long BytesLeft => LeftBeside(0);
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
     public bool IsUsedUp => _changedBytes >= _roomBytes || _keptCopiesBytes >= _heap?.CommandBytes / 2;
@@ -56,17 +53,18 @@ internal sealed class LoadBudget
 
     private long HeldBytes => _changedBytes + _recent.Bytes;
 
-    public void BeginEntry(LogIndex entry, MemoryLimits? limits, Databases databases, Features features)
+    /// <param name="use">The use of memory by the logged limits; null if there are none.</param>
+    public void BeginEntry(LogIndex entry, MemoryUse? use, Databases databases, Features features)
     {
         (_entry, _changedBytes, _keptBytes, _keptCopiesBytes, _bytesAtStart) = (entry, 0, 0, 0, 0);
         (_heap, SpareBytes, _roomBytes) = (null, 0, UnchargedRoomBytes);
-        if (limits is { Servers: { IsTiered: true, Heap: var heap }, LocalBytes: var local })
+        if (use is { IsTiered: true, Heap: var heap } tiered)
         {
-            (_heap, SpareBytes, _filledBytes) = (heap, heap.SpareBytes, heap.DataBytes - local);
+            (_heap, SpareBytes, _filledBytes) = (heap, tiered.SpareBytes, heap.DataBytes - tiered.LocalBytes);
             _roomBytes = SpareBytes + (heap.CommandBytes / 2);
         }
 
-        if (limits is not null) _bytesAtStart = ResidentBytesOf(databases, features);
+        if (use is not null) _bytesAtStart = ResidentBytesOf(databases, features);
     }
 
     public void EndEntry() => _recent.Clear();
@@ -81,6 +79,11 @@ internal sealed class LoadBudget
         if (IsLimited) bytes = Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes));
         return Math.Max(bytes, _bytesAtStart);
     }
+
+    /// <summary>Returns what the entry's values and this many bytes of undo records take of the command's own memory.</summary>
+    /// <param name="moreBytes">The memory of further values.</param>
+    public long ChargeFor(long undoBytes, long moreBytes = 0) =>
+        IsLimited ? Math.Max(0, Math.Max(0, HeldBytes + moreBytes - FreeBytes) + undoBytes - SpareBytes) : undoBytes;
 
     /// <summary>Returns true if a table has cold values, or if all servers have tiering.</summary>
     public bool AppliesTo(KeyTable table) => IsLimited || table.Heap.Stubs.Count > 0;
@@ -129,8 +132,6 @@ internal sealed class LoadBudget
 
     private bool HasRoomFor(long bytes) => HeldBytes + bytes <= _roomBytes + FreeBytes;
 
-    private long LeftBeside(long bytes) => IsLimited ? SpareBytes - Math.Max(0, HeldBytes + bytes - FreeBytes) : 0;
-
     /// <summary>Lists the values that a command names. Returns false if it has been refused.</summary>
     private bool TryAdmit(Operation operation, ref Execution x)
     {
@@ -145,9 +146,10 @@ internal sealed class LoadBudget
         // Values that are used in turn need not stay loaded, and then cost work instead of memory.
         if (!HasRoomFor(named.UnlistedBytes) && (operation.ValueUse == ValueUse.InTurn || !IsLimited))
             return !IsLimited || x.Budget.TryChargeElements(named.Work / Limits.ElementWorkBytes);
-        if (IsLimited && !x.Budget.TryFit(BytesLeft - LeftBeside(named.UnlistedBytes))) return false;
+        var undoBytes = x.Log.Databases.UndoLog.AllocatedBytes;
+        if (IsLimited && !x.Budget.TryFit(ChargeFor(undoBytes, named.UnlistedBytes) - ChargeFor(undoBytes))) return false;
         VisitNamed(operation, ref x, lists: true);
-        return !IsLimited || x.Budget.TryHold(0); // The reply has less room now.
+        return !IsLimited || x.Budget.TryHold(0); // The reply may have less room now.
     }
 
     private Totals VisitNamed(Operation operation, ref Execution x, bool lists)

@@ -41,7 +41,7 @@ public sealed class ColdDocumentTests
         Fill();
         var stubs = Array.ConvertAll(Keys, key => _log.State.Peek(TestLog.Bytes(key), 0, ItemAccess.View));
         var (table, loads) = (_log.State.TableOf(0)!, new LoadBudget());
-        loads.BeginEntry(_log.State.AppliedIndex, Tiered, new Databases(ClusterId.None), _log.State.Features);
+        loads.BeginEntry(_log.State.AppliedIndex, new MemoryUse(_log.State, Tiered), new Databases(ClusterId.None), _log.State.Features);
         foreach (var stub in stubs) loads.CountKept(stub, holders: 1);
         var writes = new LargeDocumentWrites(loads);
         var before = GC.GetAllocatedBytesForCurrentThread();

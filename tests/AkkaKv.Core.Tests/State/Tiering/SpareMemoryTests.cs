@@ -19,7 +19,6 @@ public sealed class SpareMemoryTests
     [InlineData("HSET # data LONG", 50_000, 1000, "EVAL|for _, key in ipairs(KEYS) do redis.call('HSET', key, 'delay', 0) end|N|KEYS")]
     [InlineData("SETRANGE # SIZE x", 1_250_000, 40, "BITOP|OR|result|KEYS")]
     [InlineData("ZADD # 1 a 2 LONG", 400_000, 60, "ZUNIONSTORE|result|N|KEYS")]
-    [InlineData("SETRANGE # SIZE x", 16_000_000, 1, "SETBIT|KEYS|200000000|1")]
     public void One_command_may_use_several_times_its_own_memory(string create, int size, int count, string command)
     {
         var keys = Fill(create, size, count);
@@ -27,6 +26,19 @@ public sealed class SpareMemoryTests
 
         Assert.DoesNotMatch("^-", Run(line));
         Assert.InRange(_disk.Values.Reads, count, 2 * count);
+    }
+
+    /// <summary>A reply stays in memory after its entry, and must fit into the share for clients.</summary>
+    [Theory]
+    [InlineData(15, "^[^-]")]
+    [InlineData(17, "^-OOM")]
+    public void A_reply_has_only_the_memory_of_the_command(int megabytes, string expected)
+    {
+        var keys = Fill("SETRANGE # SIZE x", MiB, count: megabytes);
+
+        var reply = _log.RunEvenIfLarge(writer => writer.Transaction([], $"MGET {string.Join(' ', keys)}", "DEL x"), 1 << 30, 64 * MiB);
+
+        Assert.Matches(expected, reply[..10]);
     }
 
     [Theory]

@@ -76,6 +76,29 @@ public sealed class TieredLimitTests
         Assert.InRange(_disk.ResidentAfterEntry - before, CommandBytes / 2, 2 * CommandBytes);
     }
 
+    [Theory]
+    [InlineData("HSET # a x b LONG", "DEL #other|HGETEX # EX 999 FIELDS 1 a")]
+    [InlineData("HSET #PADDING a SHORT b SHORT", "HDEL #PADDING a")]
+    public void Values_that_can_no_longer_be_cold_stay_within_the_hard_limit(string create, string change)
+    {
+        Fill(Expand(create));
+        Fill("SETRANGE #other 2000 x");
+        var use = Limit(1L << 40, EvictionPolicy.NoEviction, new HeapLimit(2 * MemoryMax, CommandBytes));
+
+        var replies = Array.ConvertAll(ForAllKeys(Expand(change)), line => _log.RunEvenIfLarge(writer =>
+        {
+            if (line.Contains('|')) writer.Transaction([], line.Split('|'));
+            else writer.Add(line.Split(' '));
+        }));
+
+        Assert.DoesNotMatch("^-", replies[0]);
+        Assert.Equal($"-{MemoryErrors.HardLimit}", replies[^1]);
+        Assert.InRange(new MemoryUse(_log.State, _log.State.MemoryLimits!.Value).HeapBytes, use.Heap.DataBytes, use.Heap.CeilingBytes);
+        Assert.Equal("1", _log.Do("DEL", ForAllKeys(Expand(create))[^1].Split(' ')[1]));
+
+        static string Expand(string line) => line.Replace("PADDING", new string('k', 8000)).Replace("SHORT", new string('v', 20_000));
+    }
+
     /// <summary>Job queues and the journal do this. If the script were refused once, its collections could never grow again.</summary>
     [Theory]
     [InlineData("'XADD', key, '*', 'f', v")]
