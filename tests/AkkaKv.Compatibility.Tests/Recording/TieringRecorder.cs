@@ -11,7 +11,7 @@ internal static class TieringRecorder
     public const string Folder = "Tiering";
 
     private const string Settings = "tiering = on, max-memory = 8MiB, max-data = 32MiB";
-    private const string LacksMemory = "OOM the command needs more memory";
+    private const string LacksMemory = "OOM the command and the values that it uses";
 
     /// <summary>With half a megabyte each, they exceed the memory of a command.</summary>
     private static readonly string[] Keys = [.. Enumerable.Range(0, 56).Select(static key => $"long:{key}")];
@@ -79,6 +79,12 @@ internal static class TieringRecorder
         client.Require("FLUSHALL");
 
         const string Document = "'HSET', KEYS[1], 'rank', #KEYS[1], 'text', long";
+        Create(Document);
+        client.RequireAll(InLog(ForAll("HINCRBY # rank 1")[..50]));
+        Expect(client, "OOM the command would grow", ForAll("HGETEX # EX 100000 FIELDS 1 rank"));
+        client.RequireAll(ForAll("HDEL # rank"));
+        client.Require("FLUSHALL");
+
         Create(Document);
         client.RequireAll(InLog("FT.CREATE unbuilt SCHEMA rank NUMERIC".Split(' '), ["FT.DROPINDEX", "unbuilt", "DD"]));
 

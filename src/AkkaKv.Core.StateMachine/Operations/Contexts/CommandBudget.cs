@@ -103,7 +103,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
 
     /// <summary>Returns the memory that the heap has left for a command beside its changes so far, and the values of its entry.</summary>
     public static long HeapLeftIn(ApplyContext log) => log.Features.ChargesTemporaryMemory
-        ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) - log.Loads.ChargeFor(log.Databases.UndoLog.AllocatedBytes)
+        ? Math.Min(log.Allowance.CommandBytes, UnlimitedBytes) - log.Loads.ChargeFor(log.Databases.UndoLog)
         : UnlimitedBytes;
 
     /// <summary>Begins a command in the log.</summary>

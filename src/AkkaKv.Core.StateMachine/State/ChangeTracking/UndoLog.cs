@@ -55,6 +55,9 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// </summary>
     public long AllocatedBytes { get; private set; }
 
+    /// <summary>The part of <see cref="AllocatedBytes"/> that is no data, see <see cref="Reserve"/>.</summary>
+    public long ReservedBytes { get; private set; }
+
     /// <summary>Opens a scope.</summary>
     public Savepoint Begin(Features features)
     {
@@ -75,7 +78,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// <summary>Counts other memory that stays until the open scopes end, such as the messages that a script publishes.</summary>
     public void Reserve(long bytes)
     {
-        if (IsRecording) AllocatedBytes += bytes;
+        if (IsRecording) (AllocatedBytes, ReservedBytes) = (AllocatedBytes + bytes, ReservedBytes + bytes);
     }
 
     /// <summary>
@@ -131,7 +134,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
         (_scopeStart, _removed) = (start.OuterScopeStart, default);
         IsRecording = --_depth > 0;
         if (IsRecording) return;
-        AllocatedBytes = 0;
+        AllocatedBytes = ReservedBytes = 0;
         RetireOldItems();
         _changes.Truncate(0);
         _runs.Clear();

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Bounds the memory and the work that an entry needs for cold values (rule R38). A value that the entry has read stays loaded while there
-/// is room, and one that it has changed stays in any case. They and the undo log take the <see cref="HeapLimit.SpareBytes"/>, and then the
+/// is room, and one that it has changed stays in any case. They and the new data take the <see cref="HeapLimit.SpareBytes"/>, and then the
 /// memory of the running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated
 /// state machine.
 /// </summary>
@@ -42,7 +42,7 @@ internal sealed class LoadBudget
     /// <summary>True if all servers have tiering.</summary>
     public bool IsLimited => _heap is not null;
 
-    /// <summary>The memory for values and undo records beside a command's own; 0 without tiering.</summary>
+    /// <summary>The memory for values and new data beside a command's own; 0 without tiering.</summary>
     public long SpareBytes { get; private set; }
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
@@ -80,10 +80,11 @@ internal sealed class LoadBudget
         return Math.Max(bytes, _bytesAtStart);
     }
 
-    /// <summary>Returns what the entry's values and this many bytes of undo records take of the command's own memory.</summary>
+    /// <summary>Returns what the entry's values and an undo log take of the command's own memory. Only data gets spare memory.</summary>
     /// <param name="moreBytes">The memory of further values.</param>
-    public long ChargeFor(long undoBytes, long moreBytes = 0) =>
-        IsLimited ? Math.Max(0, Math.Max(0, HeldBytes + moreBytes - FreeBytes) + undoBytes - SpareBytes) : undoBytes;
+    public long ChargeFor(UndoLog undo, long moreBytes = 0) => IsLimited
+        ? Math.Max(undo.ReservedBytes, Math.Max(0, HeldBytes + moreBytes - FreeBytes) + undo.AllocatedBytes - SpareBytes)
+        : undo.AllocatedBytes;
 
     /// <summary>Returns true if a table has cold values, or if all servers have tiering.</summary>
     public bool AppliesTo(KeyTable table) => IsLimited || table.Heap.Stubs.Count > 0;
@@ -146,8 +147,8 @@ internal sealed class LoadBudget
         // Values that are used in turn need not stay loaded, and then cost work instead of memory.
         if (!HasRoomFor(named.UnlistedBytes) && (operation.ValueUse == ValueUse.InTurn || !IsLimited))
             return !IsLimited || x.Budget.TryChargeElements(named.Work / Limits.ElementWorkBytes);
-        var undoBytes = x.Log.Databases.UndoLog.AllocatedBytes;
-        if (IsLimited && !x.Budget.TryFit(ChargeFor(undoBytes, named.UnlistedBytes) - ChargeFor(undoBytes))) return false;
+        var undo = x.Log.Databases.UndoLog;
+        if (IsLimited && !x.Budget.TryFit(ChargeFor(undo, named.UnlistedBytes) - ChargeFor(undo))) return false;
         VisitNamed(operation, ref x, lists: true);
         return !IsLimited || x.Budget.TryHold(0); // The reply may have less room now.
     }

@@ -42,6 +42,17 @@ public sealed class SpareMemoryTests
     }
 
     [Theory]
+    [InlineData(12, "^1$")]
+    [InlineData(20, "^-OOM")]
+    public void Published_messages_have_only_the_memory_of_the_command(int megabytes, string expected)
+    {
+        Fill("SETRANGE # SIZE x", MiB, count: 1);
+        const string Script = "local text = string.rep('m', 2^20) for i = 1, ARGV[1] do redis.call('PUBLISH', 'news', text) end return 1";
+
+        Assert.Matches(expected, Run("EVAL", Script, "0", $"{megabytes}"));
+    }
+
+    [Theory]
     [InlineData("SETRANGE # SIZE x", 3_000_000, 4, "SETBIT # 7 1")]
     [InlineData("ZADD # 1 a 2 LONG", 400_000, 50, "ZINCRBY # 1 a")]
     public void A_pipeline_over_busy_values_needs_one_entry(string create, int size, int count, string command)

@@ -65,13 +65,34 @@ public sealed class TieredStagingTests
     {
         const int floorMax = 12_000_000;
         var limits = Tiered with { Servers = new(floorMax / 3 * 4, 0, 0, new HeapLimit(2 * floorMax, CommandBytes), 1L << 40) };
-        _log.Do("HSET", "live", "field", new string('v', floorMax / 16));
-        if (isResident) _log.Do("HEXPIRE", "live", "99999", "FIELDS", "1", "field");
+        foreach (var key in (string[])["first", "second", "third"])
+        {
+            _log.Do("HSET", key, "field", new string('v', floorMax / 16));
+            if (isResident) _log.Do("HEXPIRE", key, "99999", "FIELDS", "1", "field");
+        }
+
         Stage();
 
         var use = new MemoryUse(_log.State, limits with { LocalBytes = floorMax - new MemoryUse(_log.State, limits).Floor.Bytes });
 
         Assert.Equal((isResident, isResident), (StagingRoom.IsFull(_log.State, use), StagingRoom.RefusesWrites(_log.State, use)));
+    }
+
+    [Theory]
+    [InlineData(EvictionPolicy.NoEviction)]
+    [InlineData(EvictionPolicy.AllKeysLru)]
+    public void A_restore_may_reach_the_largest_floor_that_a_container_accepts(EvictionPolicy policy)
+    {
+        var heap = new HeapTable(432 << 20, 304 << 20).Limit;
+        var largestFloor = (heap.DataBytes * 3 / 4) + heap.CommandBytes + DataFileFormat.SeparateBytesMax;
+        var limits = new MemoryLimits(ServerLimits.Of(heap.DataBytes, 144 << 20, heap, 1L << 40), policy, 0, 0, largestFloor);
+        var restore = new TestRestore(1, ["REPLACE"], []);
+        _log.Do(restore.Begin);
+        var use = new MemoryUse(_log.State, limits);
+
+        Assert.False(StagingRoom.IsFull(_log.State, use) || StagingRoom.RefusesWrites(_log.State, use));
+        var append = RandomCommands.Find(restore.Append(0, 0))!;
+        Assert.InRange(MemoryAllowance.For(append, heap, use.HeapBytes, 0, null, use.IsTiered).GrowthBytes, 1, heap.CommandBytes);
     }
 
     [Fact]
