@@ -133,10 +133,13 @@ internal sealed partial class CommandRun(FullStore store, double scale)
     /// <summary>A case whose data a cache has evicted would prove nothing. A few of many keys may be missing.</summary>
     private bool IsEvicted() => CountKeys() < _keys - (_keys / 10);
 
+    /// <summary>A server that has fallen behind refuses reads for a while.</summary>
     private long CountKeys()
     {
         using var client = store.Connect();
-        return long.Parse(client.Do("DBSIZE"), CultureInfo.InvariantCulture);
+        var count = 0L;
+        store.First.Process.WaitUntil(() => long.TryParse(client.Do("DBSIZE"), CultureInfo.InvariantCulture, out count), "DBSIZE succeeds");
+        return count;
     }
 
     private string Dump(string key)
