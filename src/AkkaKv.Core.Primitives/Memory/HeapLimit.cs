@@ -8,8 +8,11 @@ namespace AkkaKv.Core;
 /// <param name="CommandBytes">The memory of one command when the data has used up its share.</param>
 internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
 {
-    /// <summary>With tiering, values leave room until a command has this much, but no more than the share divided by the number.</summary>
-    private const long TieredCommandBytes = 128L << 20, SpareDivisor = 8;
+    /// <summary>The <see cref="SpareBytes"/> raise the memory of a command to at most this size.</summary>
+    private const long TieredCommandBytes = 128L << 20;
+
+    /// <summary>The <see cref="SpareBytes"/> are at most the data's share divided by this number.</summary>
+    private const long SpareDivisor = 8;
 
     /// <summary>The size beyond which nothing may grow the data. A command that begins within its share can end below it.</summary>
     public long HardBytes => DataBytes + CommandBytes;

@@ -55,7 +55,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// </summary>
     public long AllocatedBytes { get; private set; }
 
-    /// <summary>The part of <see cref="AllocatedBytes"/> that is no data, see <see cref="Reserve"/>.</summary>
+    /// <summary>The part of <see cref="AllocatedBytes"/> that <see cref="Reserve"/> has counted.</summary>
     public long ReservedBytes { get; private set; }
 
     /// <summary>Opens a scope.</summary>
