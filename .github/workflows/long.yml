@@ -32,7 +32,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        heap: [400, 896]
+        # The parts are complements, so each row of the tests is in one of them.
+        rows:
+          - "DisplayName~isTiered: True&DisplayName~small"
+          - "DisplayName~isTiered: True&DisplayName!~small"
+          - "DisplayName!~isTiered: True&DisplayName~heap: 432"
+          - "DisplayName!~isTiered: True&DisplayName!~heap: 432"
     env:
       CI: true
       AKKAKV_TEST_LONG: 1
@@ -42,7 +47,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: |
-          dotnet test tests/AkkaKv.Server.Tests --filter "FullStoreTests&DisplayName~heap: ${{ matrix.heap }}"
+          dotnet test tests/AkkaKv.Server.Tests --filter "FullStoreTests&${{ matrix.rows }}" -- RunConfiguration.TreatNoTestsAsError=true
 
   recorded:
     runs-on: ubuntu-24.04
