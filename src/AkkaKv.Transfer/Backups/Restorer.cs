@@ -19,7 +19,7 @@ namespace AkkaKv.Transfer;
 internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool replacesData, bool restoresUsers, TextWriter output)
 {
     public const string MemoryAdvice =
-        "Raise that limit, or restore into an empty cluster; to empty this one, take a backup and run FLUSHALL.";
+        "Raise that limit. If the store holds data, you can instead take a backup and run FLUSHALL.";
 
     /// <summary>The memory of the backup's keys in each slot.</summary>
     private readonly long[] _slotBytes = new long[HashSlot.Count];

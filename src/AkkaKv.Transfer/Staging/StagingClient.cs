@@ -195,7 +195,8 @@ internal sealed class StagingClient : IDisposable
         ["ERR", "no", "such", "staging", ..] =>
             $"The servers have dropped the staged data after a timeout, for another restore or import, or at an upgrade. {Unchanged}",
         ["OOM", ..] =>
-            $"The old and the new data together exceed max-memory or, with tiering, max-data. {Unchanged} {Restorer.MemoryAdvice}",
+            "The new data, together with any old data, exceeds max-memory. With tiering, it exceeds max-data, or the part of max-memory "
+                + $"for what cannot be cold. {Unchanged} {Restorer.MemoryAdvice}",
         _ => $"{error.TrimEnd('.')}. {Unchanged}",
     };
 

@@ -130,6 +130,34 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         Assert.Equal(ValueOf(3), Server.Ask("GET key3"));
     }
 
+    /// <summary>Short values fill three quarters of <c>max-memory</c>, and long ones <c>max-data</c>.</summary>
+    [Theory]
+    [InlineData(100, 3 << 20)]
+    [InlineData(5_000, 16 << 20)]
+    public async Task The_backup_of_a_full_store_restores_into_an_equal_one(int length, double limit)
+    {
+        Cluster.Configure("tiering = on, max-memory = 4MiB, max-data = 16MiB");
+        await Cluster.StartAllAsync();
+        await Wait.UntilAsync(() => Server.Ask("INFO memory")?.Contains("tiering_active:1", StringComparison.Ordinal) == true);
+        using var client = Server.Connect();
+        var keys = new List<string>();
+        for (var first = 0; keys.Count == first; first += 200)
+        {
+            var batch = Enumerable.Range(first, 200).Select(static key => $"key{key}").ToList();
+            var results = client.Pipeline([.. batch.Select(key => new[] { "SET", key, key.PadRight(length, '.') })]);
+            keys.AddRange(batch.Where((_, index) => !results[index].IsError));
+        }
+
+        Assert.InRange(client.Info("memory", "tiering_data_bytes") / limit, 0.99, 1.05);
+        await RunAsync(["backup", Folder.At("full"), "--servers", Server.Address]);
+        Write(["FLUSHALL"]);
+
+        await RunAsync(["restore", Folder.At("full"), "--servers", Server.Address], ExitCode.Success, $"Restored {keys.Count} keys");
+
+        var replies = client.Pipeline([.. keys.Select(static key => new[] { "GET", key })]);
+        Assert.Equal(keys.Select(key => key.PadRight(length, '.')), replies.Select(static reply => reply.Text));
+    }
+
     private static string ValueOf(int key) => $"<{key}>".PadRight(key % 100 == 3 ? 70_000 : 5_000, '.');
 
     private async Task FillAsync()

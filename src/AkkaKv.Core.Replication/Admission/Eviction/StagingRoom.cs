@@ -33,7 +33,7 @@ internal static class StagingRoom
         return IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes);
 
         bool IsReached(Occupancy size, long dataBytes) =>
-            size.Bytes >= Math.Max(MaxForRestore(size, dataBytes), evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : 0);
+            size.Bytes >= (evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : MaxForRestore(size.Max, dataBytes));
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>
@@ -46,11 +46,8 @@ internal static class StagingRoom
         var evicts = use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0;
         return use.Max > 0 && (IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes));
 
-        bool IsReached(Occupancy size, long dataBytes) => !size.IsMove ? size.Bytes >= MaxForRestore(size, dataBytes)
+        bool IsReached(Occupancy size, long dataBytes) => !size.IsMove ? size.Bytes >= MaxForRestore(size.Max, dataBytes)
             : evicts ? size.Bytes >= size.Max && size.StagedBytes >= size.MovedBytesMax
             : size.Bytes >= MaxForMoves(size.Max);
     }
-
-    private static long MaxForRestore(Occupancy size, long dataBytes) =>
-        Math.Max(MaxForRestore(size.Max, dataBytes), size.RestoredMax - dataBytes);
 }

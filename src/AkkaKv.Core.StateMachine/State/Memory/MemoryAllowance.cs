@@ -15,8 +15,7 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
     /// <param name="dataBytes">The size of the data before the command.</param>
     /// <param name="uploadBytes">The part of it that uploads take.</param>
     /// <param name="largeInputBytes">The length of a large command; null for an ordinary one.</param>
-    public static MemoryAllowance For(
-        Operation operation, HeapLimit heap, long dataBytes, long uploadBytes, long? largeInputBytes, bool isTiered = false)
+    public static MemoryAllowance For(Operation operation, HeapLimit heap, long dataBytes, long uploadBytes, long? largeInputBytes)
     {
         // The buffers of uploads are what a command holds beside its own memory, and bound each other.
         var bytes = heap.CommandBytesBeside(operation is UploadChunk ? dataBytes - uploadBytes : dataBytes);
@@ -24,9 +23,8 @@ internal readonly record struct MemoryAllowance(long CommandBytes, long EditedSt
         // A removal may also use what its input leaves of the other half of the share.
         if (largeInputBytes is { } inputBytes && operation.OnlyRemoves) bytes += Math.Max(0, bytes - inputBytes);
 
-        // A restore may reach any size that the store of its backup can have had. A last command may have moved a value into the floor.
-        var ceilingBytes = heap.CeilingBytes + (isTiered ? DataFileFormat.SeparateBytesMax : 0);
-        var dataBytesMax = operation.Is(CommandFlags.Staging) ? ceilingBytes : heap.HardBytes;
+        // A restore may reach any size that the store of its backup can have had.
+        var dataBytesMax = operation.Is(CommandFlags.Staging) ? heap.CeilingBytes : heap.HardBytes;
         var unusedBytes = heap.DataBytes - dataBytes;
         return new MemoryAllowance(
             bytes, Math.Max(bytes, heap.CopiedStringBytes), Math.Max(0, dataBytesMax - dataBytes),

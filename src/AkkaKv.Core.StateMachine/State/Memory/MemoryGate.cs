@@ -54,8 +54,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
         ReleaseDeletedData(use);
         long? largeInputBytes = large is null ? null : x.InputBytes;
-        context.Allowance =
-            MemoryAllowance.For(operation, use.Heap, use.HeapBytes, state.Uploads.MemoryBytes, largeInputBytes, use.IsTiered);
+        context.Allowance = MemoryAllowance.For(operation, use.Heap, use.HeapBytes, state.Uploads.MemoryBytes, largeInputBytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
         if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandBytesMax) };
 

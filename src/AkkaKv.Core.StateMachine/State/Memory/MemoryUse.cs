@@ -81,7 +81,6 @@ internal readonly struct MemoryUse
     {
         Bytes = Bytes - _separableBytes,
         Max = _floorMax,
-        RestoredMax = _residentMax - (ValueShareBytes / 2), // Commands that a full store accepts can move values into the floor.
         StagedBytes = _state.StagedBytes - StagedSeparableBytes,
     };
 

@@ -9,9 +9,6 @@ namespace AkkaKv.Core.State;
 /// <param name="IsMove">True if that belongs to a slot move.</param>
 internal readonly record struct Occupancy(long Bytes, long Max, long StagedBytes, bool IsMove)
 {
-    /// <summary>The size up to which a restore may fill an empty store; 0 if only the usual margin above the limit applies.</summary>
-    public long RestoredMax { get; init; }
-
     /// <summary>The most that a slot move may evict keys for, so that one which never fits empties no cache.</summary>
     public long MovedBytesMax => Max / 4;
 

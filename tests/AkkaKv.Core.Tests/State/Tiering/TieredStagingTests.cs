@@ -78,21 +78,21 @@ public sealed class TieredStagingTests
         Assert.Equal((isResident, isResident), (StagingRoom.IsFull(_log.State, use), StagingRoom.RefusesWrites(_log.State, use)));
     }
 
+    /// <summary>Indexes stand for the large collections, which halve the limit. A cache would evict what exceeds it.</summary>
     [Theory]
-    [InlineData(EvictionPolicy.NoEviction)]
-    [InlineData(EvictionPolicy.AllKeysLru)]
-    public void A_restore_may_reach_the_largest_floor_that_a_container_accepts(EvictionPolicy policy)
+    [InlineData(EvictionPolicy.NoEviction, 152, false)]
+    [InlineData(EvictionPolicy.NoEviction, 154, true)]
+    [InlineData(EvictionPolicy.AllKeysLru, 152, false)]
+    [InlineData(EvictionPolicy.AllKeysLru, 154, true)]
+    public void A_restore_may_exceed_the_limit_of_the_floor_by_a_sixteenth(EvictionPolicy policy, int megabytes, bool isFull)
     {
-        var heap = new HeapTable(432 << 20, 304 << 20).Limit;
-        var largestFloor = (heap.DataBytes * 3 / 4) + heap.CommandBytes + DataFileFormat.SeparateBytesMax;
-        var limits = new MemoryLimits(ServerLimits.Of(heap.DataBytes, 144 << 20, heap, 1L << 40), policy, 0, 0, largestFloor);
-        var restore = new TestRestore(1, ["REPLACE"], []);
-        _log.Do(restore.Begin);
+        var heap = new HeapTable(432 << 20, 288 << 20).Limit;
+        var limits = new MemoryLimits(ServerLimits.Of(heap.DataBytes, 144 << 20, heap, 1L << 40), policy, 0, 0, megabytes << 20);
+        Stage();
+
         var use = new MemoryUse(_log.State, limits);
 
-        Assert.False(StagingRoom.IsFull(_log.State, use) || StagingRoom.RefusesWrites(_log.State, use));
-        var append = RandomCommands.Find(restore.Append(0, 0))!;
-        Assert.InRange(MemoryAllowance.For(append, heap, use.HeapBytes, 0, null, use.IsTiered).GrowthBytes, 1, heap.CommandBytes);
+        Assert.Equal((144 << 20, isFull), (use.Floor.Max, StagingRoom.IsFull(_log.State, use)));
     }
 
     [Fact]
