@@ -70,8 +70,9 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
         client.Ask(ballast.Setup);
         var (refusals, evicted) = (0, client.Info("stats", "evicted_keys"));
 
-        // With tiering, a cache evicts short values just below that size.
-        while (UsedOf(client) < LimitOf(client) * 3 / 4 && client.Info("stats", "evicted_keys") == evicted)
+        // With tiering, short values fill the store at that size, and removing padding makes no room beside them. A cache evicts sooner.
+        var gapBytes = isTiered ? 4 * GapBytes : 0;
+        while (UsedOf(client) < (LimitOf(client) * 3 / 4) - gapBytes && client.Info("stats", "evicted_keys") == evicted)
         {
             var calls = Enumerable.Range(0, 10).Select(call => ballast.Call(ballast.Item, Items + (call * ballast.ItemsPerCall))).ToList();
             var errors = Array.FindAll(client.Pipeline(calls), static reply => reply.IsError);

@@ -305,7 +305,9 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
         try
         {
             var writes = new Traffic(CommandRun.Expand("50× SET filler «1000000:v»"));
-            for (var round = 0; round < 4;) round += await writes.SendAsync(store.First) is null || !store.First.IsRunning ? 1 : 0;
+            var rounds = 0;
+            await store.First.Process.EventuallyAsync(
+                async () => await writes.SendAsync(store.First) is null && ++rounds == 4, "the log grows", FullStore.StepTimeout);
             await store.SnapshotAsync();
         }
         finally
