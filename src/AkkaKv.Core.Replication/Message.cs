@@ -300,9 +300,9 @@ internal abstract record Message(Epoch Epoch)
 
     /// <summary>The sender's copy of a cold value is damaged (rule R38).</summary>
     /// <param name="Applied">An entry after which the key was in this database.</param>
-    /// <param name="TablesSince">The sender has replaced no database between this entry and <paramref name="Applied"/>.</param>
+    /// <param name="ReplacedAt">The last entry up to <paramref name="Applied"/> that replaced the database.</param>
     public sealed record RequestValue(
-        Epoch Epoch, long Id, LogIndex TablesSince, LogIndex Applied, byte Database, ReadOnlyMemory<byte> Key, LogIndex Version)
+        Epoch Epoch, long Id, LogIndex ReplacedAt, LogIndex Applied, byte Database, ReadOnlyMemory<byte> Key, LogIndex Version)
         : Message(Epoch);
 
     /// <summary>The answer to <see cref="RequestValue"/>, encoded as at offset 0 of a data file.</summary>

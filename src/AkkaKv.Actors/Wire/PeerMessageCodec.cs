@@ -271,7 +271,7 @@ internal static class PeerMessageCodec
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),
         Message.RequestSnapshot m => writer.Index(m.AtLeast),
-        Message.RequestValue m => writer.Int64(m.Id).Index(m.TablesSince).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
+        Message.RequestValue m => writer.Int64(m.Id).Index(m.ReplacedAt).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
         Message.ValueFound m => writer.Int64(m.Id).Block(m.Value),
         _ => throw new UnreachableException(),
     };

@@ -91,7 +91,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
             bytes += item.MemoryBytes;
             if (peers.Length == 0 || database >= Limits.DatabasesMax) continue;
             var request = new Message.RequestValue(
-                epoch, id, state.TablesSince, state.AppliedIndex, (byte)database, item.KeyArray, item.Version);
+                epoch, id, state.Removals.ReplacedAt(database), state.AppliedIndex, (byte)database, item.KeyArray, item.Version);
             ready.ToReplica(peers[requests % peers.Length], request);
         }
 

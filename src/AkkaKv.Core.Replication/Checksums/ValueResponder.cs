@@ -31,12 +31,12 @@ internal sealed class ValueResponder(Ready ready)
 
     private static Item? Find(Message.RequestValue request, KeyValueState state)
     {
-        // Either server may be behind. One that waits for a snapshot may have the last copy.
-        var hasSameTables = state.TablesSince <= request.Applied && request.TablesSince <= state.AppliedIndex;
-        if (request.Database >= Limits.DatabasesMax || !hasSameTables) return null;
+        if (request.Database >= Limits.DatabasesMax || !state.Features.HasRemovalHistory) return null;
 
-        // A state that was given up has stopped within an entry, whose writes so far need not be its last.
-        if (request.Version > state.AppliedIndex || state.Observers.HasReplaced) return null;
+        // Either server may be behind. One that waits for a snapshot may have the last copy. A state that was given up has stopped within
+        // an entry, whose writes so far need not be its last.
+        var shared = LogIndex.Min(request.Applied, state.AppliedIndex);
+        if (request.Version > shared || request.ReplacedAt > shared || state.Removals.ReplacedAt(request.Database) > shared) return null;
         var item = state.TableOf(request.Database)?.FindStored(request.Key.Span, state.HashOf(request.Key.Span));
         return item?.Version == request.Version && DataFileFormat.IsSeparate(item, includesShort: true) ? item : null;
     }

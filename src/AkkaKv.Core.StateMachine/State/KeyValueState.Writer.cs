@@ -87,9 +87,6 @@ public sealed partial class KeyValueState
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
-    /// <summary>An entry after which no database has been flushed, swapped or restored.</summary>
-    internal LogIndex TablesSince { get; private set; }
-
     /// <summary>The storage id of each replica, and the roster.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
@@ -236,7 +233,6 @@ public sealed partial class KeyValueState
     internal void Publish(Entry entry)
     {
         Applied = entry.Position;
-        if (Observers.HasReplaced) (TablesSince, Observers.HasReplaced) = (entry.Index, false);
         _appliedBytes += entry.Payload.Length;
         Volatile.Write(ref _timestamp, entry.Timestamp);
         Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Timestamp);
@@ -444,7 +440,7 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(_applied == 0 && _lastLog == 0);
         Applied = position;
-        RestoredIndex = TablesSince = position.Index;
+        RestoredIndex = position.Index;
         _timestamp = _lastLogTimestamp = timestamp;
         _expiryTime = _databases.IsExpiryHeld ? 0 : timestamp;
         Stores = registry;

@@ -207,7 +207,7 @@ public sealed class UnreadableValueTests : IValueReaders
         var (ready, stub) = (new Ready(), Stub("large"));
         var responder = new ValueResponder(ready);
         var request = new Message.RequestValue(default, 1, _state.AppliedIndex, _state.AppliedIndex + 9, 0, stub.KeyArray, stub.Version);
-        responder.OnRequest(default, request with { Id = 0, TablesSince = request.Applied });
+        responder.OnRequest(default, request with { Id = 0, ReplacedAt = request.Applied });
         for (var i = 0; i < 200; i++) responder.OnRequest(default, request);
 
         responder.Step(_state, default);
@@ -221,16 +221,16 @@ public sealed class UnreadableValueTests : IValueReaders
 
     [Theory]
     [InlineData("SET other x")]
-    [InlineData("SWAPDB 1 2")]
-    public void A_state_that_has_stopped_within_an_entry_gives_nothing_that_the_entry_may_have_changed(string command)
+    [InlineData("SWAPDB 0 1", "SWAPDB 0 1")]
+    public void A_state_that_has_stopped_within_an_entry_gives_nothing_that_the_entry_may_have_changed(params string[] commands)
     {
         var (ready, key) = (new Ready(), "other"u8.ToArray());
         var responder = new ValueResponder(ready);
-        _store.Apply(writer => writer.Transaction([], command, "APPEND key x"));
+        _store.Apply(writer => writer.Transaction([], [.. commands, "APPEND key x"]));
         FailFor(1_000);
         Assert.Throws<ColdValueException>(() => _state.Apply(_store.LastEntry, _store));
 
-        responder.OnRequest(default, new(default, 1, _state.TablesSince, _store.LastEntry.Index, 0, key, Find("other").Version));
+        responder.OnRequest(default, new(default, 1, LogIndex.Zero, _store.LastEntry.Index, 0, key, Find("other").Version));
         _background.Clear();
         responder.Step(_state, default);
 

@@ -43,6 +43,9 @@ internal sealed class RemovalHistory : IWriteObserver, IStatePart
         if (IsRecorded(database)) _replacedAt[database] = _entry.Value;
     }
 
+    /// <summary>Returns the last entry that flushed, swapped or restored the database; zero if none is recorded.</summary>
+    public LogIndex ReplacedAt(int database) => new(_replacedAt[database]);
+
     /// <summary>Returns true if the database was flushed or swapped after the index.</summary>
     public bool WasReplacedAfter(int database, LogIndex index) => _replacedAt[database] > index.Value;
 

@@ -30,9 +30,6 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
     /// <summary>Grows with every write of a key, but not by the same amount on all replicas.</summary>
     public long Writes { get; private set; }
 
-    /// <summary>Set when all keys of a database are replaced. The owner resets it.</summary>
-    public bool HasReplaced { get; set; }
-
     /// <summary>Null unless the log is being salvaged.</summary>
     public CommandObserver? OnCommand { get; set; }
 
@@ -53,7 +50,6 @@ internal sealed class WriteObservers(params IWriteObserver[] observers)
     /// <inheritdoc cref="IWriteObserver.OnReplace"/>
     public void OnReplace(int database)
     {
-        HasReplaced = true;
         foreach (var observer in _observers) observer.OnReplace(database);
     }
 }
