@@ -32,6 +32,10 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     /// <summary>The key of one damaged value, for a message; null if there is none.</summary>
     public string? AnyKey => Count > 0 ? Operations.Errors.Quote(_byId.Values.First().Key) : null;
 
+    /// <summary>Both servers must be able to tell that the database is still the same table.</summary>
+    public static bool RecordsReplacements(KeyValueState state, int database) =>
+        database < Limits.DatabasesMax && state.Features.HasRemovalHistory;
+
     public void OnMessage(ReplicaId from, Message message)
     {
         if (message is Message.RequestValue request) _responder.OnRequest(from, request);
@@ -89,7 +93,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
             _queue.Enqueue((id, requests + 1));
             batch.Add(item);
             bytes += item.MemoryBytes;
-            if (peers.Length == 0 || database >= Limits.DatabasesMax) continue;
+            if (peers.Length == 0 || !RecordsReplacements(state, database)) continue;
             var request = new Message.RequestValue(
                 epoch, id, state.Removals.ReplacedAt(database), state.AppliedIndex, (byte)database, item.KeyArray, item.Version);
             ready.ToReplica(peers[requests % peers.Length], request);

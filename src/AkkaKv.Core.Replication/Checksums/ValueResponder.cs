@@ -31,12 +31,13 @@ internal sealed class ValueResponder(Ready ready)
 
     private static Item? Find(Message.RequestValue request, KeyValueState state)
     {
-        if (request.Database >= Limits.DatabasesMax || !state.Features.HasRemovalHistory) return null;
+        if (!ValueRepair.RecordsReplacements(state, request.Database)) return null;
 
         // Either server may be behind. One that waits for a snapshot may have the last copy. A state that was given up has stopped within
         // an entry, whose writes so far need not be its last.
         var shared = LogIndex.Min(request.Applied, state.AppliedIndex);
-        if (request.Version > shared || request.ReplacedAt > shared || state.Removals.ReplacedAt(request.Database) > shared) return null;
+        if (request.Version > shared || request.ReplacedAt > shared || state.Removals.WasReplacedAfter(request.Database, shared))
+            return null;
         var item = state.TableOf(request.Database)?.FindStored(request.Key.Span, state.HashOf(request.Key.Span));
         return item?.Version == request.Version && DataFileFormat.IsSeparate(item, includesShort: true) ? item : null;
     }
