@@ -47,10 +47,10 @@ internal sealed class ShrinkTrimmer : IDisposable
         _peak = Math.Max(_peak, used);
         if (_peak - used >= Math.Max(DecreaseBytesMin, _peak / 8))
             (_decrease, _peak, _collectionsLeft, _waitingCollectionsLeft) = (_peak - used, used, Collections, WaitingCollectionsMax);
-        if (_collectionsLeft == 0 || _intervalsToSkip-- > 0)
+        if (_collectionsLeft <= 0 || _intervalsToSkip-- > 0)
             return;
 
-        var isStillKept = GC.GetTotalMemory(forceFullCollection: false) - used > DecreaseBytesMin + (_decrease / 2);
+        var isStillKept = GC.GetTotalMemory(forceFullCollection: false) - used > DecreaseBytesMin + (_decrease / 4);
         if (!isStillKept || _waitingCollectionsLeft-- <= 0)
             _collectionsLeft--;
         _intervalsToSkip = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes / SmallObjectBytesPerInterval;
