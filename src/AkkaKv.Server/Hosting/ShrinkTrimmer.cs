@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Hosting;
@@ -14,9 +15,6 @@ internal sealed class ShrinkTrimmer : IDisposable
     /// <summary>The runtime needs about seven to release a region.</summary>
     private const int Collections = 10;
 
-    /// <summary>The most collections that wait for a snapshot or a backup, which keeps deleted data until it has been read.</summary>
-    private const int WaitingCollectionsMax = 300;
-
     /// <summary>Marking this many bytes of small objects takes a tenth of the interval. Larger heaps are collected less often.</summary>
     private const long SmallObjectBytesPerInterval = 32L << 20;
 
@@ -28,9 +26,7 @@ internal sealed class ShrinkTrimmer : IDisposable
     /// <summary>The largest size of the data since the last decrease.</summary>
     private long _peak;
 
-    private long _decrease;
     private int _collectionsLeft;
-    private int _waitingCollectionsLeft;
     private long _intervalsToSkip;
 
     public ShrinkTrimmer(KeyValueStore store)
@@ -46,13 +42,14 @@ internal sealed class ShrinkTrimmer : IDisposable
         var used = _store.View.State.ResidentBytes;
         _peak = Math.Max(_peak, used);
         if (_peak - used >= Math.Max(DecreaseBytesMin, _peak / 8))
-            (_decrease, _peak, _collectionsLeft, _waitingCollectionsLeft) = (_peak - used, used, Collections, WaitingCollectionsMax);
-        if (_collectionsLeft <= 0 || _intervalsToSkip-- > 0)
+            (_peak, _collectionsLeft) = (used, Collections);
+
+        // A snapshot or a backup keeps deleted data until it has been read.
+        var isStillKept = _store.Heap.UsedOf(HeapShare.OldVersions) >= DecreaseBytesMin;
+        if (_collectionsLeft <= 0 || isStillKept || _intervalsToSkip-- > 0)
             return;
 
-        var isStillKept = GC.GetTotalMemory(forceFullCollection: false) - used > DecreaseBytesMin + (_decrease / 4);
-        if (!isStillKept || _waitingCollectionsLeft-- <= 0)
-            _collectionsLeft--;
+        _collectionsLeft--;
         _intervalsToSkip = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes / SmallObjectBytesPerInterval;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }

@@ -43,6 +43,34 @@ public sealed class FullCacheTests : ProcessTestBase
             () => Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2)), "memory is returned");
     }
 
+    [HeavyFact]
+    public async Task Memory_that_a_slow_backup_has_kept_is_returned_when_it_ends()
+    {
+        var cluster = NewCluster(1, "log-segment-size = 64MiB");
+        var server = cluster[1];
+        server.Environment["DOTNET_GCHeapHardLimit"] = $"0x{16L * HeapBytes:X}";
+        await cluster.StartAllAsync();
+        using var client = server.Connect();
+        Fill(client);
+        var resident = client.Info("memory", "used_memory_rss");
+
+        using (var reader = server.Connect())
+        {
+            var backup = BeginBackup(reader);
+            client.Require("FLUSHALL");
+
+            // This outlasts the collections that follow a deletion.
+            for (var second = 0; second < 15; second++)
+            {
+                reader.Require("BACKUP", "NEXT", backup);
+                await Task.Delay(TimeSpan.FromSeconds(1));
+            }
+        }
+
+        await server.Process.EventuallyAsync(
+            () => Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2)), "memory is returned");
+    }
+
     /// <summary>Writes somewhat more than fits, with values of varied lengths.</summary>
     /// <param name="backup">A backup of which one chunk is read now and then, so that it does not expire on a slow machine.</param>
     private static void Fill(RawClient client, string? backup = null)
