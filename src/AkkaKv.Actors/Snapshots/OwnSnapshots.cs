@@ -129,8 +129,9 @@ internal sealed class OwnSnapshots(
             return;
         _mayReportLossAt = options.Clock.Now + WarningInterval;
         log.Error(
-            "No snapshot is sent to other servers while {0} values are damaged here, such as that of the key '{1}'. Start a server "
-            + "that has them, which repairs them, or SET or DEL these keys", replica.DamagedValues, key);
+            "No snapshot is sent to other servers while {0} values are damaged here, such as that of the key '{1}'. Start all other "
+            + "servers, which repairs them. Otherwise SET or DEL these keys, or without a majority, use `akkakv recover`",
+            replica.DamagedValues, key);
     }
 
     private void WaitForSpace(long bytes)
