@@ -103,7 +103,7 @@ internal sealed record DeploymentPlan
         };
     }
 
-    /// <summary>Returns this plan with <see cref="UsesModuleTypes"/>, and with chunks and a rate at which such values can move.</summary>
+    /// <summary>Returns this plan with <see cref="UsesModuleTypes"/>, and with limits under which such values can move.</summary>
     public DeploymentPlan WithModuleTypes() => this with
     {
         UsesModuleTypes = true,
@@ -111,7 +111,9 @@ internal sealed record DeploymentPlan
         [
             .. Stores.Select(static plan => plan with { UsesModuleTypes = true, UploadChunkBytes = Math.Max(plan.UploadChunkBytes, 4000) }),
         ],
-        Limits = Limits with { ChunkBytes = 32 * Limits.ChunkBytes },
+
+        // Such chunks may be uploaded, and the simulation then takes up to 600 ms to apply one.
+        Limits = Limits with { ChunkBytes = 32 * Limits.ChunkBytes, Freeze = MoveLimits.Default.Freeze },
         BytesPerSecond = 8 * BytesPerSecond,
     };
 
