@@ -1,5 +1,4 @@
 using AkkaKv.Core.Replication;
-using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Replication;
