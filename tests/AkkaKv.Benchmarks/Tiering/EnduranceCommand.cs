@@ -54,7 +54,7 @@ internal static class EnduranceCommand
     {
         using var client = new RawClient(cluster.Servers[0]);
         var (heap, data) = (client.Info("memory", "heap_limit"), client.Info("memory", "maxmemory"));
-        return $"a heap of {heap / TieringSetup.Mebibyte} MiB and a `max-memory` of {data / TieringSetup.Mebibyte} MiB";
+        return $"a `heap_limit` of {heap / TieringSetup.Mebibyte} MiB and a `max-memory` of {data / TieringSetup.Mebibyte} MiB";
     }
 
     /// <summary>Moves the logs out of the cluster's directory, which is too large to keep.</summary>
