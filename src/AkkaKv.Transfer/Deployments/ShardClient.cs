@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
@@ -18,8 +19,8 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
     private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A healthy server is not ready for less than this while the leader changes.</summary>
-    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>A healthy store needs less than this to change its leader, or to raise its first feature level.</summary>
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -51,13 +52,13 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
     }
 
-    /// <summary>Like <see cref="Read"/>, but gives a store that is not ready the time to change its leader.</summary>
-    public ShardReport ReadAfterFailover()
+    /// <summary>Like <see cref="Read"/>, but gives the store time to change its leader, or to raise its first level (R22).</summary>
+    public ShardReport ReadSettled()
     {
         // The bound is a time, because each frozen server adds seconds to a read.
         var report = Read();
         var started = Stopwatch.GetTimestamp();
-        while (!report.IsReady && Stopwatch.GetElapsedTime(started) < FailoverTimeout)
+        while (report is not { IsReady: true, Level: > FeatureLevel.Initial } && Stopwatch.GetElapsedTime(started) < SettleTimeout)
         {
             Thread.Sleep(PollInterval);
             report = Read();
@@ -70,7 +71,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <exception cref="IOException">No server is ready. The message has the cluster's condition.</exception>
     public ShardReport ReadReady()
     {
-        var report = ReadAfterFailover();
+        var report = ReadSettled();
         return report.IsReady ? report : throw new IOException($"{Server} is not ready: {report.NotReadyReason}.");
     }
 
