@@ -39,14 +39,14 @@ internal sealed class ShrinkTrimmer : IDisposable
 
     private void Step()
     {
-        var used = _store.View.State.ResidentBytes;
-        _peak = Math.Max(_peak, used);
-        if (_peak - used >= Math.Max(DecreaseBytesMin, _peak / 8))
-            (_peak, _collectionsLeft) = (used, Collections);
+        // Deleted data counts while a snapshot or a backup keeps it. Old versions raise no peak, because overwrites create them too.
+        var resident = _store.View.State.ResidentBytes;
+        var kept = resident + _store.Heap.UsedOf(HeapShare.OldVersions);
+        _peak = Math.Max(_peak, resident);
+        if (_peak - kept >= Math.Max(DecreaseBytesMin, _peak / 8))
+            (_peak, _collectionsLeft) = (kept, Collections);
 
-        // A snapshot or a backup keeps deleted data until it has been read.
-        var isStillKept = _store.Heap.UsedOf(HeapShare.OldVersions) >= DecreaseBytesMin;
-        if (_collectionsLeft <= 0 || isStillKept || _intervalsToSkip-- > 0)
+        if (_collectionsLeft <= 0 || _intervalsToSkip-- > 0)
             return;
 
         _collectionsLeft--;

@@ -71,6 +71,35 @@ public sealed class FullCacheTests : ProcessTestBase
             () => Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2)), "memory is returned");
     }
 
+    [HeavyFact]
+    public async Task Old_versions_that_stay_do_not_prevent_the_return_of_other_memory()
+    {
+        const int KeptMebibytes = 96;
+        var cluster = NewCluster(1, "log-segment-size = 64MiB");
+        var server = cluster[1];
+        server.Environment["DOTNET_GCHeapHardLimit"] = $"0x{16L * HeapBytes:X}";
+        await cluster.StartAllAsync();
+        using var client = server.Connect();
+        foreach (var key in Enumerable.Range(0, KeptMebibytes))
+            client.Require("SET", $"kept{key}", new string('v', 1 << 20));
+        var backup = BeginBackup(client);
+        client.Require("FLUSHALL");
+        Fill(client, backup);
+        await Task.Delay(TimeSpan.FromSeconds(2)); // The server samples the size of its data once a second.
+        var resident = client.Info("memory", "used_memory_rss");
+
+        client.Require("FLUSHALL");
+
+        await server.Process.EventuallyAsync(
+            () =>
+            {
+                client.Require("BACKUP", "NEXT", backup);
+                return Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2));
+            },
+            "memory is returned", interval: TimeSpan.FromSeconds(2));
+        Assert.InRange(client.Info("memory", "heap_old_versions_used"), (KeptMebibytes / 2) << 20, long.MaxValue);
+    }
+
     /// <summary>Writes somewhat more than fits, with values of varied lengths.</summary>
     /// <param name="backup">A backup of which one chunk is read now and then, so that it does not expire on a slow machine.</param>
     private static void Fill(RawClient client, string? backup = null)
