@@ -23,7 +23,7 @@ internal sealed class ShrinkTrimmer : IDisposable
     private readonly KeyValueStore _store;
     private readonly Timer _timer;
 
-    /// <summary>The largest size of the data since the last decrease.</summary>
+    /// <summary>The largest size of the data and its old versions since the last decrease.</summary>
     private long _peak;
 
     private int _collectionsLeft;
@@ -39,10 +39,9 @@ internal sealed class ShrinkTrimmer : IDisposable
 
     private void Step()
     {
-        // Deleted data counts while a snapshot or a backup keeps it. Old versions raise no peak, because overwrites create them too.
-        var resident = _store.View.State.ResidentBytes;
-        var kept = resident + _store.Heap.UsedOf(HeapShare.OldVersions);
-        _peak = Math.Max(_peak, resident);
+        // Deleted and overwritten values count while a snapshot or a backup keeps them.
+        var kept = _store.View.State.ResidentBytes + _store.Heap.UsedOf(HeapShare.OldVersions);
+        _peak = Math.Max(_peak, kept);
         if (_peak - kept >= Math.Max(DecreaseBytesMin, _peak / 8))
             (_peak, _collectionsLeft) = (kept, Collections);
 

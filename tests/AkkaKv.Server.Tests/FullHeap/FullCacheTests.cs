@@ -43,8 +43,10 @@ public sealed class FullCacheTests : ProcessTestBase
             () => Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2)), "memory is returned");
     }
 
-    [HeavyFact]
-    public async Task Memory_that_a_slow_backup_has_kept_is_returned_when_it_ends()
+    [HeavyTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Memory_that_a_slow_backup_has_kept_is_returned_when_it_ends(bool isLoadedAgain)
     {
         var cluster = NewCluster(1, "log-segment-size = 64MiB");
         var server = cluster[1];
@@ -52,12 +54,14 @@ public sealed class FullCacheTests : ProcessTestBase
         await cluster.StartAllAsync();
         using var client = server.Connect();
         Fill(client);
-        var resident = client.Info("memory", "used_memory_rss");
+        long resident;
 
         using (var reader = server.Connect())
         {
             var backup = BeginBackup(reader);
             client.Require("FLUSHALL");
+            if (isLoadedAgain) Fill(client, backup);
+            resident = client.Info("memory", "used_memory_rss");
 
             // This outlasts the collections that follow a deletion.
             for (var second = 0; second < 15; second++)
