@@ -71,7 +71,9 @@ public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOut
     private async Task<ServerUnderTest?> RollBackFollowerAsync(bool isOlderThanTheEpoch)
     {
         var leader = await Cluster.LeaderAsync();
-        var server = Cluster.Others(leader).First();
+
+        // While Akka.NET's membership is unsettled, the first of the followers succeeds the leader.
+        var server = Cluster.Others(leader).Last();
         Assert.Equal(0, await server.StopAsync(FaultCluster.Timeout));
         using var copy = new OlderCopy(server.DataDirectory);
         await Cluster.HealAsync();
