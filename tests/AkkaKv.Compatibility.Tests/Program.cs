@@ -13,8 +13,7 @@ switch (args)
         OddDataRecorder.Record(new ServerBuild(build), archive);
         return 0;
     case ["upgrade", var build]:
-        RollingUpgrade.Run(new ServerBuild(build));
-        return 0;
+        return await TestScope.RunProgramAsync("upgrade", () => Task.Run(() => RollingUpgrade.Run(new ServerBuild(build))));
     default:
         Console.Error.WriteLine(
             "Usage: record BUILD-DIRECTORY FIXTURES-DIRECTORY NAME | record-odd BUILD-DIRECTORY ARCHIVE | upgrade BUILD-DIRECTORY");

@@ -25,9 +25,11 @@ const string usage = """
 
 if (args is ["membership", .. { Length: <= 1 } release])
 {
-    foreach (var killsLeader in new[] { false, true })
-        await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Pace.Full, Console.WriteLine);
-    return 0;
+    return await TestScope.RunProgramAsync("membership", async () =>
+    {
+        foreach (var killsLeader in new[] { false, true })
+            await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Pace.Full, Console.WriteLine);
+    });
 }
 
 var ownCount = args.TakeWhile(static argument => argument != "--").Count();
@@ -40,9 +42,11 @@ if (args[..ownCount] is ["shards", var count, .. { Length: <= 1 } build]
         IsThorough = true,
         Companion = [.. args.Skip(ownCount + 1)],
     };
-    using var journey = new ShardJourney(journeyOptions, Console.WriteLine);
-    await journey.RunAsync();
-    return 0;
+    return await TestScope.RunProgramAsync("shards", async () =>
+    {
+        using var journey = new ShardJourney(journeyOptions, Console.WriteLine);
+        await journey.RunAsync();
+    });
 }
 
 var options = new Dictionary<string, string>
@@ -71,34 +75,34 @@ var seed = ulong.Parse(options["--seed"], CultureInfo.InvariantCulture);
 var minutes = double.Parse(options["--minutes"], CultureInfo.InvariantCulture);
 var faultsMax = int.Parse(options.GetValueOrDefault("--strikes", $"{int.MaxValue}"), CultureInfo.InvariantCulture);
 var only = options.TryGetValue("--only", out var names) ? names.Split(',').Select(Enum.Parse<ClusterFault>).ToList() : null;
-using var cluster = await FaultCluster.StartAsync(
-    new FaultClusterOptions(Network: true, SmallDisks: FaultCluster.ServerCount, Setting: options["--setting"]));
-cluster.HasFailed = options.ContainsKey("--keep");
-Console.WriteLine($"seed {seed}; data and logs of the servers are in {cluster.Folder}");
-var byReason = Enum.GetValues<ClusterFault>().GroupBy(kind => kind.UnavailableReason(cluster));
-foreach (var disabled in byReason.Where(static kinds => kinds.Key is not null))
+return await TestScope.RunProgramAsync("faults", InjectFaultsAsync, keepsAlways: options.ContainsKey("--keep"));
+
+async Task<int> InjectFaultsAsync()
 {
-    Console.WriteLine($"not injected: {string.Join(", ", disabled)}; {disabled.Key}");
-    only?.RemoveAll(disabled.Contains);
-}
+    using var cluster = await FaultCluster.StartAsync(
+        new FaultClusterOptions(Network: true, SmallDisks: FaultCluster.ServerCount, Setting: options["--setting"]));
+    Console.WriteLine($"seed {seed}; during the run, data and logs of the servers are in {cluster.Folder}");
+    var byReason = Enum.GetValues<ClusterFault>().GroupBy(kind => kind.UnavailableReason(cluster));
+    foreach (var disabled in byReason.Where(static kinds => kinds.Key is not null))
+    {
+        Console.WriteLine($"not injected: {string.Join(", ", disabled)}; {disabled.Key}");
+        only?.RemoveAll(disabled.Contains);
+    }
 
-if (only is [])
-    return 2;
+    if (only is [])
+        return 2;
 
-var run = new FaultRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
-
-// Environment.Exit raises ProcessExit, where the cluster removes its processes, network namespaces and mounts.
-void OnSignal(PosixSignalContext signal)
-{
-    signal.Cancel = true;
+    var run = new FaultRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
+    var interrupted = new TaskCompletionSource();
+    using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+    using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+    await Task.WhenAny(run.RunAsync(TimeSpan.FromMinutes(minutes), only, faultsMax), interrupted.Task).Unwrap();
     Console.WriteLine(run.Report());
-    cluster.HasFailed |= run.Violations.Count > 0;
-    Environment.Exit(run.Violations.Count > 0 ? 1 : 0);
-}
+    return run.Violations.Count > 0 ? 1 : 0;
 
-using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
-using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-await run.RunAsync(TimeSpan.FromMinutes(minutes), only, faultsMax);
-Console.WriteLine(run.Report());
-cluster.HasFailed |= run.Violations.Count > 0;
-return run.Violations.Count > 0 ? 1 : 0;
+    void OnSignal(PosixSignalContext signal)
+    {
+        signal.Cancel = true;
+        interrupted.TrySetResult();
+    }
+}

@@ -9,7 +9,7 @@ public sealed class ClusterModeTests
     [Fact]
     public async Task Store_enters_cluster_mode_by_a_rolling_restart_and_its_clients_survive_the_leader()
     {
-        using var cluster = new ProcessCluster(3, LibraryFixture.Settings) { HasFailed = true };
+        using var cluster = new ProcessCluster(3, LibraryFixture.Settings);
         await cluster.StartAllAsync();
         await using (var standalone = await ConnectAsync(cluster.Servers[0], "resp2"))
             await standalone.GetDatabase().StringSetAsync([new("a", 1), new("b", 2)]);
@@ -54,7 +54,6 @@ public sealed class ClusterModeTests
                 $"{await client.GetDatabase().IdentifyEndpointAsync("a")}" == EndpointOf(await cluster.LeaderAsync()));
         }
 
-        cluster.HasFailed = false;
     }
 
     private static string EndpointOf(ServerUnderTest server) => $"{server.Host}:{server.ClientPort}";

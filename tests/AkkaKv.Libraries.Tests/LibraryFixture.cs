@@ -93,15 +93,6 @@ public sealed class LibraryFixture : IAsyncLifetime
     /// <summary>Waits until all servers are ready.</summary>
     public static Task WaitForAllAsync() => _cluster?.WaitUntilReadyAsync() ?? Task.CompletedTask;
 
-    /// <summary>Retains the servers' logs, and returns a message with their location.</summary>
-    public static string RetainLogs()
-    {
-        if (_cluster is null)
-            return $"{ExternalRedis} was tested.";
-        _cluster.HasFailed = true;
-        return $"The logs of the servers are in {_cluster.Folder}";
-    }
-
     private static bool AreAllRunning(Barrier barrier) => barrier.CurrentPhaseNumber % 2 == 0;
 
     private static Task WaitForOtherClassesAsync() => Task.Factory.StartNew(

@@ -26,11 +26,6 @@ public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper
         {
             await scenario();
         }
-        catch
-        {
-            output.WriteLine(LibraryFixture.RetainLogs());
-            throw;
-        }
         finally
         {
             Log("done");

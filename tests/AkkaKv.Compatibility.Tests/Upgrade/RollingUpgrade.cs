@@ -10,15 +10,13 @@ internal sealed class RollingUpgrade : IDisposable
 
     private static readonly int[] Ids = [1, 2, 3];
 
-    private readonly MixedBuildCluster _cluster = new(Ids.Length) { HasFailed = true };
+    private readonly MixedBuildCluster _cluster = new(Ids.Length);
     private readonly List<AuditedClient> _clients = [];
 
     public static void Run(ServerBuild release)
     {
         using var upgrade = new RollingUpgrade();
-        Console.WriteLine($"The logs of the servers are in {upgrade._cluster.Folder}");
         upgrade.RunFrom(release);
-        upgrade._cluster.HasFailed = false;
     }
 
     public void Dispose()

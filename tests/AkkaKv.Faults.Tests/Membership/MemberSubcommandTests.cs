@@ -16,8 +16,7 @@ public sealed class MemberSubcommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()
     {
-        using var cluster = new ProcessCluster(2, options: new() { Configured = 1 }) { HasFailed = true };
-        output.WriteLine($"The logs of the servers are in {cluster.Folder}");
+        using var cluster = new ProcessCluster(2, options: new() { Configured = 1 });
         string[] servers = ["--servers", cluster[1].Address];
         string[] add = ["member", "add", "2", .. cluster[2].AddressOptions, "--read-replica", .. servers];
         cluster[1].Start();
@@ -44,6 +43,5 @@ public sealed class MemberSubcommandTests(ITestOutputHelper output)
         Assert.Contains("needs 1 to 7 voters", await Subcommand.RunAsync(["member", "remove", "1", .. servers], exitCode: 1));
         await Subcommand.RunAsync(["member", "remove", "2", .. servers]);
         Assert.Matches(@"^id .*\n1 +voter, leader .*$", await Subcommand.RunAsync([.. servers, "member", "list"]));
-        cluster.HasFailed = false;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
     private MembershipJourney(int configured, bool killsLeader, Pace pace, Action<string> log)
     {
-        _cluster = new ProcessCluster(configured + JoiningServers, options: new() { Configured = configured }) { HasFailed = true };
+        _cluster = new ProcessCluster(configured + JoiningServers, options: new() { Configured = configured });
         (_killsLeader, _pace, _log) = (killsLeader, pace, log);
         (_voters, _spares) = ([.. _cluster.Servers.Take(configured)], new(_cluster.Servers.Skip(configured)));
     }
@@ -37,9 +37,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
     public static async Task RunAsync(bool killsLeader, string? release, Pace pace, Action<string> log)
     {
         await using var journey = new MembershipJourney(release is null ? 1 : 3, killsLeader, pace, log);
-        log($"The logs of the servers are in {journey._cluster.Folder}");
         await journey.RunAsync(release);
-        journey._cluster.HasFailed = false;
     }
 
     public async ValueTask DisposeAsync()

@@ -83,8 +83,6 @@ internal sealed class FaultCluster : ProcessCluster
         }
         catch
         {
-            cluster.HasFailed = true;
-            Console.Error.WriteLine($"The logs of the servers are in {cluster.Folder}");
             cluster.Dispose();
             throw;
         }

@@ -16,7 +16,6 @@ public sealed class CountReceivedTests(ITestOutputHelper output)
         await run.RunAsync(
             TimeSpan.FromMinutes(2), [ClusterFault.KillFollower, ClusterFault.KillLeader, ClusterFault.KillAll], faultsMax: 3);
         output.WriteLine(run.Report());
-        cluster.HasFailed = run.Violations.Count > 0;
         Assert.Empty(run.Violations);
     }
 }

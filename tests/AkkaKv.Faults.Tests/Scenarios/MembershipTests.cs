@@ -13,7 +13,6 @@ public sealed class MembershipTests
     public async Task Leader_returns_to_the_singleton_and_a_downed_server_keeps_its_clients()
     {
         using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "down-after = 500ms"));
-        cluster.HasFailed = true;
 
         // A restarted server replaces its previous member, which moves the singleton.
         var first = await LeaderUnderSingletonAsync(cluster, starts: 1);
@@ -41,7 +40,6 @@ public sealed class MembershipTests
         Assert.Equal("patient", (await client.ExecuteAsync("CLIENT", "GETNAME")).Reply!.Text);
         Assert.True((await client.ExecuteAsync("SET", "key", "value")).IsDone);
         Assert.Equal(1, Count(second, "Recovered "));
-        cluster.HasFailed = false;
     }
 
     /// <summary>

@@ -42,21 +42,11 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
 
     private protected ITestOutputHelper Output => output;
 
-    /// <summary>Runs a scenario. On failure, retains the servers' logs and prints their location.</summary>
     private protected async Task RunScenarioAsync(Func<Task> scenario)
     {
-        try
-        {
-            await Cluster.HealAsync();
-            await scenario();
-            await Cluster.HealAsync();
-        }
-        catch
-        {
-            Cluster.HasFailed = true;
-            output.WriteLine($"The logs of the servers are in {Cluster.Folder}");
-            throw;
-        }
+        await Cluster.HealAsync();
+        await scenario();
+        await Cluster.HealAsync();
     }
 
     /// <summary>Runs a scenario, or skips it if this machine cannot inject its fault.</summary>

@@ -16,7 +16,7 @@ internal sealed class ProcessShard(int id) : IDisposable
 
     public int Id => id;
 
-    public ProcessCluster Cluster { get; } = new(3) { HasFailed = true };
+    public ProcessCluster Cluster { get; } = new(3);
 
     public IReadOnlyList<ServerUnderTest> Servers => Cluster.Servers;
 

@@ -55,7 +55,6 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
     public async Task RunAsync()
     {
         var (first, second, third) = (_shards[0], _shards[1], _shards[2]);
-        Log($"The logs of the servers are in {string.Join(", ", _shards.Select(static shard => shard.Cluster.Folder))}");
 
         // The other shards start before the clients, whose load would slow them down.
         await Task.WhenAll(StartEmptyAsync(second), StartEmptyAsync(third), PrepareAsync(first));
@@ -91,8 +90,6 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         await CompareKeysAsync();
         await CheckSurvivorsAsync(first, third);
         await CheckToolsAsync(firstSlots);
-        foreach (var shard in _shards)
-            shard.Cluster.HasFailed = false;
         Log("The history is linearizable, and no key or write is lost or doubled");
     }
 

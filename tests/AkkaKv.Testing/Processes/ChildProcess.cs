@@ -14,12 +14,12 @@ internal sealed partial class ChildProcess : IDisposable
     private const int SigStop = 19;
 
     private readonly ConcurrentQueue<(string Text, bool IsError)> _lines = new();
-    private readonly Action<string>? _onLine;
+    private readonly Action<string> _onLine;
     private readonly Process _process;
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="environment">Environment variables to add.</param>
-    /// <param name="onLine">Receives each line of the output.</param>
+    /// <param name="onLine">Receives each line of the output; null for a <see cref="TestLog"/> of its own.</param>
     /// <param name="directory">The working directory; null for that of this process.</param>
     public ChildProcess(
         string[] command, Dictionary<string, string>? environment = null, Action<string>? onLine = null, string? directory = null)
@@ -34,8 +34,9 @@ internal sealed partial class ChildProcess : IDisposable
         };
         foreach (var (name, value) in environment ?? [])
             start.Environment[name] = value;
-        _onLine = onLine;
+        _onLine = onLine ?? LogOf(command).Write;
         _process = Process.Start(start)!;
+        TestScope.Add(this);
         _process.OutputDataReceived += (_, line) => Record(line.Data, isError: false);
         _process.ErrorDataReceived += (_, line) => Record(line.Data, isError: true);
         _process.BeginOutputReadLine();
@@ -73,8 +74,8 @@ internal sealed partial class ChildProcess : IDisposable
     {
         try
         {
-            using var child = new ChildProcess([tool, .. arguments]);
-            child._process.WaitForExit();
+            using var child = new ChildProcess([tool, .. arguments], onLine: static _ => { });
+            child.WaitForExit();
             return (child.ExitCode == 0, child.Output);
         }
         catch (Win32Exception missing)
@@ -87,7 +88,22 @@ internal sealed partial class ChildProcess : IDisposable
     public void Kill()
     {
         _process.Kill();
-        _process.WaitForExit();
+        WaitForExit();
+    }
+
+    /// <summary>Kills the process and its children without waiting. Another thread may be disposing it.</summary>
+    public void Abort()
+    {
+        try
+        {
+            // The search for children reads the status of every process, and finds none of a process that has exited.
+            if (!HasExited)
+                _process.Kill(entireProcessTree: true);
+        }
+        catch (InvalidOperationException)
+        {
+            // The process is already disposed.
+        }
     }
 
     public void Terminate() => Assert.True(Signal(SigTerm), $"The process has exited before SIGTERM:\n{Output}");
@@ -100,8 +116,8 @@ internal sealed partial class ChildProcess : IDisposable
     public void Freeze()
     {
         Signal(SigStop);
-        while (HasRunningThread())
-            Thread.Sleep(1);
+        if (!SpinWait.SpinUntil(() => !HasRunningThread(), Wait.Timeout))
+            throw new TimeoutException($"The process has not stopped after SIGSTOP:\n{Output}");
     }
 
     public void Thaw() => Signal(SigCont);
@@ -139,11 +155,24 @@ internal sealed partial class ChildProcess : IDisposable
 
     public void Dispose()
     {
-        // The search for children reads the status of every process, and finds none of a process that has exited.
-        if (!HasExited)
-            _process.Kill(entireProcessTree: true);
-        _process.WaitForExit();
+        Abort();
+        WaitForExit();
         _process.Dispose();
+    }
+
+    private static TestLog LogOf(string[] command)
+    {
+        var program = Array.Find(command, static word => word.EndsWith(".dll", StringComparison.Ordinal)) ?? command[0];
+        var log = new TestLog(Path.GetFileNameWithoutExtension(program));
+        log.Write($"---- {DateTime.UtcNow:HH:mm:ss.fff} {string.Join(' ', command)}");
+        return log;
+    }
+
+    /// <summary>The second wait is for the rest of the output.</summary>
+    private void WaitForExit()
+    {
+        if (!_process.WaitForExit(Wait.Timeout) || !_process.WaitForExitAsync().Wait(Wait.Timeout))
+            throw new TimeoutException($"The process is still running, or a child of it holds its output open:\n{Output}");
     }
 
     private void Record(string? line, bool isError)
@@ -151,7 +180,7 @@ internal sealed partial class ChildProcess : IDisposable
         if (line is null)
             return;
         _lines.Enqueue((line, isError));
-        _onLine?.Invoke(line);
+        _onLine(line);
     }
 
     private Process Refreshed()

@@ -18,7 +18,7 @@ internal sealed record ProcessClusterOptions
 
 /// <summary>
 /// Real servers with the ids from 1, and their configuration file, in a temporary directory. They are prepared, but not started. Disposing
-/// kills their processes.
+/// kills their processes. A failed test keeps the directory.
 /// </summary>
 internal class ProcessCluster : IDisposable
 {
@@ -39,9 +39,6 @@ internal class ProcessCluster : IDisposable
     public string Folder => _folder.Root;
 
     public string ConfigFile => At("cluster.conf");
-
-    /// <summary>Whether to retain <see cref="Folder"/> when the cluster is disposed, because it contains the servers' logs.</summary>
-    public bool HasFailed { get; set; }
 
     public ServerUnderTest this[int id] => Servers[id - 1];
 
@@ -84,8 +81,7 @@ internal class ProcessCluster : IDisposable
     {
         foreach (var server in Servers)
             server.Dispose();
-        if (!HasFailed)
-            _folder.Dispose();
+        TestScope.DeleteUnlessFailed(_folder);
     }
 
     /// <summary>The time in which the servers must be ready and have a leader.</summary>

@@ -9,7 +9,11 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(1) };
 
-    private readonly StreamWriter _log = new(cluster.At($"server-{id}.log")) { AutoFlush = true };
+    private readonly TestLog _log = new($"server-{id}-port-{ports.Client}");
+
+    /// <summary>The log can be followed in this file, which also outlives a crash of the test process.</summary>
+    private readonly StreamWriter _logFile = new(cluster.At($"server-{id}.log")) { AutoFlush = true };
+
     private readonly Lock _logLock = new();
     private ChildProcess? _process;
 
@@ -150,11 +154,7 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
         Process.EventuallyAsync(() => Ask(command) == reply, $"{command} returns {reply} at server {id}");
 
     /// <summary>Returns the lines that contain a text, from the output of all processes of this server.</summary>
-    public string[] LogLinesWith(string text)
-    {
-        using var log = new StreamReader(File.Open(cluster.At($"server-{id}.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-        return [.. log.ReadToEnd().Split('\n').Where(line => line.Contains(text, StringComparison.Ordinal))];
-    }
+    public string[] LogLinesWith(string text) => [.. _log.Lines.Where(line => line.Contains(text, StringComparison.Ordinal))];
 
     /// <summary>Adds a line from the test to the server's log file.</summary>
     public void Annotate(string line) => Log($"---- {DateTime.UtcNow:HH:mm:ss.fff} {line}");
@@ -164,7 +164,7 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
         Kill();
         Interlocked.Exchange(ref _process, null)?.Dispose();
         lock (_logLock)
-            _log.Dispose();
+            _logFile.Dispose();
     }
 
     private IPEndPoint ClientEndpoint => new(IPAddress.Parse(host), ports.Client);
@@ -175,8 +175,9 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
     {
         lock (_logLock)
         {
-            if (_log.BaseStream is { CanWrite: true })
-                _log.WriteLine(line);
+            _log.Write(line);
+            if (_logFile.BaseStream is { CanWrite: true })
+                _logFile.WriteLine(line);
         }
     }
 }
