@@ -106,10 +106,10 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public KeyValueState State { get; } = new(Cluster);
 
-    /// <summary>Stops the clock at this time; null to use the real one.</summary>
-    public long? FixedUnixMilliseconds { get; set; }
+    /// <summary>The wall clock. It moves only when a test changes it, so that no expiry races with the test.</summary>
+    public long UnixMilliseconds { get; set; } = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    public long UnixMicroseconds => (FixedUnixMilliseconds ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) * 1000;
+    public long UnixMicroseconds => UnixMilliseconds * 1000;
 
     public ILocalReads Reads => this;
 
@@ -185,7 +185,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     {
         if (!StoreGate.IsSet)
             AtStoreGate.Set();
-        StoreGate.Wait(TimeSpan.FromSeconds(30));
+        StoreGate.Wait(Wait.Timeout);
         if (!HasLease || !State.TryBeginRead(out var token))
             return false;
         read(State, arg);
@@ -232,7 +232,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     public void AfterRead(Action action) => Volatile.Write(ref _afterRead, action);
 
     /// <summary>Applies the entry that raises the feature level, and waits for it.</summary>
-    public void RaiseLevel(int level) => _actor!.Ask<int>(level).Wait();
+    public void RaiseLevel(int level) => _actor!.Ask<int>(level, RawClient.Timeout).Wait();
 
     public Props Props() => Akka.Actor.Props.Create(() => new FakeReplicaActor(this));
 
@@ -288,7 +288,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         {
             if (!_replica.Gate.IsSet)
                 _replica.AtGate.Set();
-            _replica.Gate.Wait(TimeSpan.FromSeconds(30));
+            _replica.Gate.Wait(Wait.Timeout);
         }
 
         private void OnRequest(ClientRequest request)
@@ -361,7 +361,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             var index = new LogIndex(_replica.State.AppliedIndex.Value + 1);
             var entry = new Entry(
                 new LogPosition(new Epoch(1, 0, 1), index),
-                Math.Max(_replica.State.Timestamp, _replica.UnixMicroseconds / 1000),
+                Math.Max(_replica.State.Timestamp, _replica.UnixMilliseconds),
                 EntryKind.Requests,
                 payload.WrittenMemory);
             lock (_replica.Entries)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
@@ -44,6 +45,10 @@ internal sealed class GatewayFixture : IDisposable
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
             Servers = static () => [.. Listings(3).Select(static server => server with { AnnouncedSentinelPort = 0 })],
             Certificate = certificate,
+
+            // Only a test that shortens one of these reaches it, however slow the machine is.
+            LoginDeadline = Wait.Timeout,
+            ReplicaReplyDeadline = Wait.Timeout,
         };
         settings = change?.Invoke(settings) ?? settings;
         var keyValue = _system.ActorOf(Replica.Props(), "key-value");
@@ -88,6 +93,18 @@ internal sealed class GatewayFixture : IDisposable
         Assert.IsType<TestClock>(Context.Settings.Time).Advance(time);
         Sweep();
     }
+
+    /// <summary>Advances the clock in steps until a condition holds. The gateway may begin a wait after any step.</summary>
+    public void AdvanceUntil(TimeSpan step, Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+        Assert.True(
+            SpinWait.SpinUntil(
+                () =>
+                {
+                    Advance(step);
+                    return condition();
+                },
+                RawClient.Timeout),
+            $"Timed out waiting until: {what}");
 
     /// <summary>Returns once the gateway has done its periodic work.</summary>
     public void Sweep()

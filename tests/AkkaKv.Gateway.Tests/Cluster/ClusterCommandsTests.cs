@@ -78,9 +78,8 @@ public sealed class ClusterCommandsTests : IDisposable
     public void Keys_of_a_slot_are_those_of_the_selected_database(int level)
     {
         var client = Start("Lff", level);
-        _fixture.Replica.FixedUnixMilliseconds = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         client.Run("MSET a 1 {a}2 2 => OK", "SET b 1 => OK", "SET {a}3 3 PX 5 => OK", "CLUSTER COUNTKEYSINSLOT 15495 => 3");
-        _fixture.Replica.FixedUnixMilliseconds += 10;
+        _fixture.Replica.UnixMilliseconds += 10;
         client.Run("SET c 1 => OK", "CLUSTER KEYSLOT {a}2 => 15495", "CLUSTER GETKEYSINSLOT 15495 0 => []");
 
         Assert.Equal(["a", "{a}2"], KeysIn(9).Order(StringComparer.Ordinal));

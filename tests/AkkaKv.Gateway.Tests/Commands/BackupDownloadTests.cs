@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Commands;
 
@@ -61,12 +62,10 @@ public sealed class BackupDownloadTests : GatewayTestBase
     /// <summary>Polls until the next chunk is available. Returns null after the last chunk.</summary>
     private static byte[]? NextChunk(RawClient client, string number)
     {
-        while (true)
-        {
-            var chunk = client.Request("BACKUP", "NEXT", number);
-            Assert.False(chunk.IsError, chunk.Text);
-            if (chunk.IsNull || chunk.Bytes.Length > 0)
-                return chunk.IsNull ? null : chunk.Bytes.ToArray();
-        }
+        RespValue chunk = null!;
+        Assert.True(SpinWait.SpinUntil(
+            () => (chunk = client.Request("BACKUP", "NEXT", number)).IsNull || chunk.IsError || chunk.Bytes.Length > 0, RawClient.Timeout));
+        Assert.False(chunk.IsError, chunk.Text);
+        return chunk.IsNull ? null : chunk.Bytes.ToArray();
     }
 }

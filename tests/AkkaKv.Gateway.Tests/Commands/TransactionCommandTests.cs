@@ -197,7 +197,8 @@ public sealed class TransactionCommandTests : ClientTestBase
     [Fact]
     public void Queued_commands_use_bounded_memory()
     {
-        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 28 * 1024 * 1024 });
+        using var fixture = new GatewayFixture(
+            static settings => settings with { ClientBytesMax = 28 * 1024 * 1024, StallTime = TimeSpan.FromMilliseconds(100) });
         var value = new string('v', 1024 * 1024);
         var hoarder = fixture.Connect();
         Assert.Equal("OK", hoarder.Do("MULTI"));

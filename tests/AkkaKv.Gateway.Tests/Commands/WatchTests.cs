@@ -85,7 +85,8 @@ public sealed class WatchTests : GatewayTestBase
     {
         var (watcher, other) = (Fixture.Connect(), Fixture.Connect());
         Run(other, "SET k 1 PX 1");
-        Assert.True(SpinWait.SpinUntil(() => other.Do("SET", "clock", "1") == "OK" && other.Do("EXISTS", "k") == "0", RawClient.Timeout));
+        Fixture.Replica.UnixMilliseconds += 2;
+        other.Run("SET clock 1 => OK", "EXISTS k => 0");
         watcher.Run("WATCH k => OK");
         other.Run("DEL k => 0");
         Assert.False(Aborts(watcher));

@@ -206,8 +206,7 @@ public sealed class CatchUpTests
         Assert.Equal("PONG", early.Do("PING"));
         Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
 
-        while (!early.Socket.Poll(TimeSpan.FromMilliseconds(10), SelectMode.SelectRead) && fixture.Context.Run.Uptime < RawClient.Timeout)
-            fixture.Advance(fixture.Context.Settings.LoginDeadline);
+        fixture.AdvanceUntil(fixture.Context.Settings.LoginDeadline, () => early.Socket.Poll(0, SelectMode.SelectRead));
 
         Assert.Equal("", early.ReadToEnd());
     }

@@ -210,13 +210,16 @@ public class ClientConnectionTests : TransportTestBase
     [Fact]
     public void Client_that_never_reads_is_disconnected_after_the_idle_timeout()
     {
-        using var fixture = Open(settings => settings with { IdleTimeout = TimeSpan.FromSeconds(1) });
+        var timeout = TimeSpan.FromSeconds(1);
+        using var fixture = Open(settings => settings with { IdleTimeout = timeout, Time = new TestClock() });
         var reader = fixture.Connect();
         Assert.Equal("OK", reader.Do("SET", "a", new string('v', 1_000_000)));
 
         var stalled = fixture.Connect();
+        stalled.Run("CLIENT ID => 2");
         stalled.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 100)));
-        Assert.True(SpinWait.SpinUntil(() => !reader.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => stalled.Socket.Available > 0, RawClient.Timeout));
+        fixture.AdvanceUntil(timeout / 10, () => !reader.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal));
         Assert.Equal("1000000", reader.Do("STRLEN", "a"));
     }
 
@@ -332,18 +335,19 @@ public class ClientConnectionTests : TransportTestBase
             RawClient.Timeout));
         Assert.InRange(holders, 1, holdersMax);
         Assert.InRange(memory.Bytes, 0, memory.Limit);
-        Assert.True(SpinWait.SpinUntil(
-            () =>
-            {
-                fixture.Advance(fixture.Context.Settings.MemoryWait);
-                return memory.Reservations.Count == 0;
-            },
-            RawClient.Timeout));
+        fixture.AdvanceUntil(fixture.Context.Settings.MemoryWait, () => memory.Reservations.Count == 0);
         for (var i = 0; i < 5; i++)
         {
             reader.Send("GET a\r\n");
-            while (!reader.Socket.Poll(TimeSpan.FromMilliseconds(100), System.Net.Sockets.SelectMode.SelectRead))
-                fixture.Advance(memory.Reservations.Count > 0 ? fixture.Context.Settings.StallTime : TimeSpan.Zero);
+            Assert.True(SpinWait.SpinUntil(
+                () =>
+                {
+                    if (reader.Socket.Poll(TimeSpan.FromMilliseconds(100), System.Net.Sockets.SelectMode.SelectRead))
+                        return true;
+                    fixture.Advance(memory.Reservations.Count > 0 ? fixture.Context.Settings.StallTime : TimeSpan.Zero);
+                    return false;
+                },
+                RawClient.Timeout));
             Assert.Equal(8_000_000, reader.Read().Bytes.Length);
         }
     }

@@ -3,6 +3,9 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Tests that no resources leak, however and whenever a client disconnects.</summary>
+/// <remarks>These tests run alone, because they count the file descriptors of the process.</remarks>
+[CollectionDefinition(nameof(DisconnectTests), DisableParallelization = true)]
+[Collection(nameof(DisconnectTests))]
 public class DisconnectTests : TransportTestBase
 {
     /// <summary>The number of connections to open and close.</summary>

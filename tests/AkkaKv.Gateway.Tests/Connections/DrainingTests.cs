@@ -15,7 +15,7 @@ public class DrainingTests : TransportTestBase
         fixture.Replica.Gate.Reset();
         var busy = fixture.Connect();
         busy.Send("SET a 1\r\nGET a\r\n");
-        Assert.True(SpinWait.SpinUntil(() => idle.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Timeout));
+        Assert.True(fixture.Replica.AtGate.Wait(RawClient.Timeout));
 
         var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Timeout), RawClient.Timeout);
         Assert.Equal("", idle.ReadToEnd());
@@ -86,8 +86,7 @@ public class DrainingTests : TransportTestBase
         fixture.Replica.Gate.Reset();
         var busy = fixture.Connect();
         busy.Send("SET a 1\r\n");
-        var other = fixture.Connect();
-        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Contains("id=1 ", StringComparison.Ordinal), RawClient.Timeout));
+        Assert.True(fixture.Replica.AtGate.Wait(RawClient.Timeout));
 
         // The replica never replies, and the drain timeout is longer than the test's own timeout.
         var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(

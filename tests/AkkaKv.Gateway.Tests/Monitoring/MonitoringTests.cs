@@ -66,7 +66,8 @@ public class MonitoringTests : TransportTestBase, IDisposable
     public void Info_reports_key_expiry()
     {
         _client.Run("SET a 1 EX 100 => OK", "SET b 1 EX 300 => OK", "SET c 1 => OK", "SET d 1 PX 1 => OK");
-        Assert.True(SpinWait.SpinUntil(() => _client.Do("INCR", "d") == "1", RawClient.Timeout));
+        _fixture.Replica.UnixMilliseconds += 2;
+        _client.Run("INCR d => 1");
         Assert.Equal("1", Field("expired_keys"));
         var keys = Field("db0").Split(',');
         Assert.Equal(["keys=4", "expires=2"], keys[..2]);
@@ -77,7 +78,8 @@ public class MonitoringTests : TransportTestBase, IDisposable
     public void Expired_fields_and_ACL_denials_are_counted()
     {
         Assert.Equal("1", _client.Do("HSETEX", "h", "PX", "1", "FIELDS", "1", "f", "1"));
-        Assert.True(SpinWait.SpinUntil(() => _client.Do("HSETNX", "h", "f", "2") == "1", RawClient.Timeout));
+        _fixture.Replica.UnixMilliseconds += 2;
+        _client.Run("HSETNX h f 2 => 1");
         Assert.Equal("1", Field("expired_subkeys"));
         Assert.StartsWith("-WRONGPASS", _client.Do("AUTH", "nobody", "x"), StringComparison.Ordinal);
         Assert.Equal(["1", "0"], new[] { Field("acl_access_denied_auth"), Field("acl_access_denied_cmd") });

@@ -23,8 +23,7 @@ public sealed class ChangeLogTests : IDisposable
             changes.Select(change => change.Summary));
         Assert.Equal("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n", changes[0].Fields["request"]);
         Assert.StartsWith("*6\r\n$6\r\nXGROUP\r\n$6\r\nCREATE\r\n", changes[2].Fields["request"], StringComparison.Ordinal);
-        var age = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - long.Parse(changes[0].Fields["time"], CultureInfo.InvariantCulture);
-        Assert.InRange(age, -1000, 60_000);
+        Assert.Equal(_fixture.Replica.UnixMilliseconds, long.Parse(changes[0].Fields["time"], CultureInfo.InvariantCulture));
     }
 
     /// <summary>Otherwise a consumer that replays the stream would apply writes that never took effect.</summary>
@@ -318,7 +317,7 @@ public sealed class ChangeLogTests : IDisposable
         {
             var reader = _fixture.Connect();
             reader.Send($"XREAD BLOCK {(from == "999999" ? 50 : 0)} STREAMS akkakv:changes {from}\r\n");
-            while (from == "$" && !_client.Do("INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)) Thread.Sleep(1);
+            Assert.True(SpinWait.SpinUntil(() => from != "$" || GatewayFixture.BlockedClientCount(_client) == 1, RawClient.Timeout));
             _client.Run("DEL none => 0", "SET later 1 => OK");
             Assert.Equal(from != "999999", Changes(reader.Read()).Exists(change => change.Summary == "set 0 later"));
         }

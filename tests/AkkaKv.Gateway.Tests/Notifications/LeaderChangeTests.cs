@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests.Notifications;
@@ -40,8 +41,9 @@ public sealed class LeaderChangeTests : GatewayTestBase
         client.Expect(">3\r\n$9\r\nsubscribe\r\n$26\r\n__Booksleeve_MasterChanged\r\n:1\r\n");
         Fixture.Replica.Leader = new ReplicaId(1);
         var messages = 0;
-        while (messages == 0)
+        for (var since = Stopwatch.StartNew(); messages == 0;)
         {
+            Assert.True(since.Elapsed < RawClient.Timeout, "No notification has arrived.");
             client.Send("PING\r\nECHO x\r\n");
             for (var replies = 0; replies < 2;)
             {

@@ -118,7 +118,7 @@ public sealed class EveryMovePhaseTests
             AwaitsDeployment = awaitsDeployment,
             RequestTimeout = TimeSpan.FromMilliseconds(5),
         });
-        fixture.Replica.FixedUnixMilliseconds = 4_000_000_000_000;
+        fixture.Replica.UnixMilliseconds = 4_000_000_000_000;
         return fixture;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Text;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
@@ -90,8 +91,10 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     private ArrayBufferWriter<byte> Run()
     {
         var output = new ArrayBufferWriter<byte>();
+        var since = Stopwatch.StartNew();
         while (true)
         {
+            Assert.True(since.Elapsed < Wait.Timeout, "The processor has not finished its commands.");
             _processor.BeginTimeSlice();
             switch (_processor.Advance())
             {

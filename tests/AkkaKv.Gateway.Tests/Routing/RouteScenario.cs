@@ -28,7 +28,7 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
     public static GatewayFixture StartGateway()
     {
         var fixture = new GatewayFixture();
-        fixture.Replica.FixedUnixMilliseconds = 4_000_000_000_000;
+        fixture.Replica.UnixMilliseconds = 4_000_000_000_000;
         using var client = new ProcessorClient(fixture.Context);
         Assert.Equal("OK", client.Execute(["ACL", "SETUSER", RestrictedUser, "on", "nopass", "+@all", "~*", "&?*", "&news.*"])[0].Text);
         Assert.False(fixture.Context.UsersMonitor.Users.Find(RestrictedUser)!.IsUnrestricted);

@@ -181,9 +181,13 @@ public sealed class AclCommandTests
     [InlineData(true)]
     public void Unauthenticated_client_is_disconnected_after_login_timeout(bool usesTls)
     {
-        var timeout = TimeSpan.FromSeconds(usesTls ? 3 : 0.1); // It limits the handshake too.
         using var fixture = new GatewayFixture(
-            settings => settings with { Users = UserList.WithPassword("secret"), LoginDeadline = timeout }, usesTls: usesTls);
-        Assert.Equal("", fixture.Connect().ReadToEnd());
+            static settings => settings with { Users = UserList.WithPassword("secret"), Time = new TestClock() }, usesTls: usesTls);
+        var client = fixture.Connect();
+        Assert.True(SpinWait.SpinUntil(() => fixture.Context.Clients.Count == 1, RawClient.Timeout));
+
+        fixture.Advance(fixture.Context.Settings.LoginDeadline);
+
+        Assert.Equal("", client.ReadToEnd());
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -36,20 +35,17 @@ public class ConnectionLimitTests : TransportTestBase
     [InlineData("RESET\r\n", "RESET\r\n", true)]
     public void Activity_does_not_extend_the_login_timeout(string first, string next, bool reads)
     {
-        using var fixture = Open(
-            settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
+        using var fixture = Open(static settings => settings with { Users = Users, Time = new TestClock() });
         var unauthenticated = fixture.Connect();
+        Assert.StartsWith("-NOAUTH", unauthenticated.Do("GET", "a"), StringComparison.Ordinal);
         unauthenticated.Send(first);
-        var since = Stopwatch.StartNew();
-        while (IsConnected(unauthenticated, next, reads))
-            Assert.InRange(since.Elapsed, TimeSpan.Zero, RawClient.Timeout);
+        fixture.AdvanceUntil(fixture.Context.Settings.LoginDeadline / 20, () => !IsConnected(unauthenticated, next, reads));
     }
 
     [Fact]
     public async Task Unauthenticated_client_that_sends_continuously_is_disconnected()
     {
-        using var fixture = Open(
-            settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
+        using var fixture = Open(static settings => settings with { Users = Users, Time = new TestClock() });
         var unauthenticated = fixture.Connect();
         var wire = string.Concat(Enumerable.Repeat("GET a\r\n", 10_000));
         var sending = Task.Run(() =>
@@ -57,8 +53,11 @@ public class ConnectionLimitTests : TransportTestBase
             while (true)
                 unauthenticated.Send(wire);
         });
-        Assert.StartsWith("-NOAUTH", await Task.Run(unauthenticated.ReadToEnd).WaitAsync(RawClient.Timeout), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<IOException>(() => sending);
+        Assert.StartsWith("-NOAUTH", unauthenticated.Read().ToString(), StringComparison.Ordinal);
+        var receiving = Task.Run(unauthenticated.ReadToEnd);
+        fixture.Advance(fixture.Context.Settings.LoginDeadline);
+        await receiving.WaitAsync(RawClient.Timeout);
+        await Assert.ThrowsAsync<IOException>(() => sending.WaitAsync(RawClient.Timeout));
     }
 
     [Fact]
@@ -74,6 +73,7 @@ public class ConnectionLimitTests : TransportTestBase
             for (var i = 0; i < 5_000; i++)
                 unauthenticated.Send(wire);
         });
+        Assert.True(SpinWait.SpinUntil(() => ClientField(admin, unauthenticated, "obl") > 0, RawClient.Timeout));
         Assert.InRange(ClientField(admin, unauthenticated, "obl"), 1, 2000);
         Assert.InRange(ClientField(admin, unauthenticated, "tot-mem"), 1, 100_000);
     }
@@ -81,7 +81,7 @@ public class ConnectionLimitTests : TransportTestBase
     [Fact]
     public void An_unauthenticated_client_does_not_keep_later_sessions_in_memory()
     {
-        using var fixture = Open(settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromHours(1) });
+        using var fixture = Open(settings => settings with { Users = Users });
         var unauthenticated = fixture.Connect();
         unauthenticated.Run("RESET => RESET");
         var ended = ConnectAndQuit(fixture);
@@ -215,7 +215,8 @@ public class ConnectionLimitTests : TransportTestBase
             client.Send(next);
             return !client.Socket.Poll(10_000, SelectMode.SelectError);
         }
-        catch (Exception failure) when (failure is SocketException or EndOfStreamException)
+        catch (Exception failure) when (failure is SocketException or EndOfStreamException
+            or IOException { InnerException: SocketException { SocketErrorCode: not SocketError.TimedOut } })
         {
             return false;
         }

@@ -211,12 +211,13 @@ public sealed class SentinelPortTests
     [InlineData(1)]
     public void Server_without_a_majority_sends_its_clients_to_the_others(byte leader)
     {
-        using var fixture = Start(leader: leader);
+        using var fixture = Start(static settings => settings with { Time = new TestClock() }, leader);
         var (subscriber, client, dataClient) = (Connect(fixture), Connect(fixture), fixture.Connect());
         dataClient.Run("PING => PONG");
         subscriber.Run($"{GetAddress} => [kv{leader + 1}, 6379]", "SUBSCRIBE +switch-master => [subscribe, +switch-master, 1]");
 
         fixture.Replica.IsReady = false;
+        LosePrimary(fixture);
 
         Assert.Equal("", subscriber.ReadToEnd());
         Assert.StartsWith("-IDONTKNOW ", client.Do("SENTINEL", "MASTER", "mymaster"), StringComparison.Ordinal);
@@ -237,16 +238,19 @@ public sealed class SentinelPortTests
     [Fact]
     public void Follower_without_Sentinel_clients_keeps_its_connections()
     {
-        using var fixture = Start(leader: 1);
+        using var fixture = Start(static settings => settings with { Time = new TestClock() }, leader: 1);
         var dataClient = fixture.Connect();
         dataClient.Run("ECHO x => x");
         Assert.NotNull(fixture.Context.Sentinel!.Refresh().Primary);
 
         fixture.Replica.IsReady = false;
+        LosePrimary(fixture);
 
-        Assert.True(SpinWait.SpinUntil(() => fixture.Context.Sentinel.Refresh().Primary is null, RawClient.Timeout));
         dataClient.Run("ECHO x => x", "ECHO y => y");
     }
+
+    private static void LosePrimary(GatewayFixture fixture) => fixture.AdvanceUntil(
+        TimeSpan.FromMilliseconds(SentinelPolicy.DownAfterMilliseconds), () => fixture.Context.Sentinel!.Refresh().Primary is null);
 
     private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0, bool usesTls = false)
     {
