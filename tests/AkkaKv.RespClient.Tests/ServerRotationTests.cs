@@ -8,24 +8,31 @@ public sealed class ServerRotationTests
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly ReadOnlyMemory<byte>[] Command = Arg.Command("STAGE", "RENEW", 7);
 
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public void Frozen_server_is_not_absent(bool isListening, bool usesTls)
+    /// <summary>The cases run together, because each frozen server takes the whole timeout.</summary>
+    [Fact]
+    public async Task Frozen_server_is_not_absent()
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        if (isListening)
-            socket.Listen();
-        var address = new ServerAddress("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port)
-        {
-            Tls = usesTls ? new Tls() : null,
-            ConnectTimeout = TimeSpan.FromSeconds(5),
-        };
-        using var servers = new ServerRotation([address]);
+        (bool IsListening, bool UsesTls)[] cases = [(false, false), (true, false), (true, true)];
 
-        Assert.Equal(!isListening, Assert.Throws<ServerLostException>(servers.ConnectToAny).IsAbsent);
+        var areAbsent = await Task.WhenAll(cases.Select(static one => Task.Factory.StartNew(
+            () => IsAbsent(one.IsListening, one.UsesTls), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+
+        Assert.Equal([true, false, false], areAbsent);
+
+        static bool IsAbsent(bool isListening, bool usesTls)
+        {
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            if (isListening)
+                socket.Listen();
+            var address = new ServerAddress("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port)
+            {
+                Tls = usesTls ? new Tls() : null,
+                ConnectTimeout = TimeSpan.FromSeconds(5),
+            };
+            using var servers = new ServerRotation([address]);
+            return Assert.Throws<ServerLostException>(servers.ConnectToAny).IsAbsent;
+        }
     }
 
     [Theory]
