@@ -19,7 +19,7 @@ public sealed class BalancerTests(SharedStores stores)
     {
         using MockServer sick = new(), healthy = new() { Reply = ":2" };
         using var balancer = new FaultyProxy(sick.Port);
-        await using var client = new KeyValueClient(balancer.Address);
+        await using var client = TestClient.Of(balancer.Address);
         await CallAsync();
 
         (sick.Reply, balancer.ServerPorts) = ($"-{error} not ready", [healthy.Port]);
@@ -36,7 +36,7 @@ public sealed class BalancerTests(SharedStores stores)
     {
         using MockServer frozen = new(), healthy = new() { Reply = ":2" };
         using var balancer = new FaultyProxy(healthy.Port);
-        await using var client = new KeyValueClient(balancer.Address);
+        await using var client = TestClient.Of(balancer.Address);
         await client.GetAsync(Key);
         balancer.ServerPorts = [frozen.Port];
         await ReadAsync();
@@ -53,7 +53,7 @@ public sealed class BalancerTests(SharedStores stores)
     {
         using var sick = new MockServer();
         using var balancer = new FaultyProxy(sick.Port);
-        await using var client = new KeyValueClient(balancer.Address);
+        await using var client = TestClient.Of(balancer.Address);
         await client.GetAsync(Key);
         (sick.Reply, balancer.ServerPorts) = ("-LOADING not ready", [stores.Single.Options.Self.ClientPort]);
 
@@ -70,7 +70,7 @@ public sealed class BalancerTests(SharedStores stores)
     {
         using var other = new MockServer();
         using var balancer = new FaultyProxy(stores.Single.Options.Self.ClientPort);
-        await using var client = new KeyValueClient(balancer.Address);
+        await using var client = TestClient.Of(balancer.Address);
         await stores.Single.ExecuteAsync("FT.CREATE", ["paged", "PREFIX", 1, "paged:", "SCHEMA", "n", "NUMERIC"]);
         await Task.WhenAll(Enumerable.Range(0, 5).Select(n => stores.Single.ExecuteAsync("HSET", [$"paged:{n}", "n", n])));
 
@@ -90,7 +90,7 @@ public sealed class BalancerTests(SharedStores stores)
     {
         using MockServer first = new() { Reply = Page }, second = new() { Reply = "-LOADING not ready" };
         using var balancer = new FaultyProxy(first.Port);
-        await using var client = new KeyValueClient(isBehindOneAddress ? balancer.Address : $"{first.Address},{second.Address}");
+        await using var client = TestClient.Of(isBehindOneAddress ? balancer.Address : $"{first.Address},{second.Address}");
         await client.ExecuteAsync("FT.AGGREGATE", [Key, "WITHCURSOR"]);
         (first.Reply, second.Reply, balancer.ServerPorts) = (second.Reply, ":1", [second.Port]);
         Assert.Equal(1, (await client.ExecuteAsync("FT.AGGREGATE", [Key, "WITHCURSOR"])).AsInt64());

@@ -51,7 +51,7 @@ public sealed class ClientServiceTests(SharedStores stores)
     [Fact]
     public async Task Database_of_the_connection_string_is_used()
     {
-        await using var client = new KeyValueClient($"{SharedStores.AddressOf(stores.Single)},defaultDatabase=3");
+        await using var client = TestClient.Of($"{SharedStores.AddressOf(stores.Single)},defaultDatabase=3");
 
         await using var held = await client.LockAsync("third");
 

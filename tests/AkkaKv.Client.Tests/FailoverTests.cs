@@ -155,7 +155,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
             }
             catch (KeyValueStoreException failure) when (failure.IsUncertain)
             {
-                uncertain++;
+                Assert.InRange(++uncertain, 1, 100);
             }
         }
 
@@ -165,7 +165,6 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
         Assert.True(held.IsHeld);
         Assert.Equal(["count"], await client.ListKeysAsync("cou").ToListAsync());
         await held.ReleaseAsync();
-        await cluster.CrashAllAsync();
     }
 
     private static Task WaitUntilConnectedAsync(KeyValueClient client) =>
@@ -174,8 +173,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
     /// <summary>Returns a client that uses the first proxy, even if connecting to it took so long that the second had its turn.</summary>
     private async Task<KeyValueClient> ConnectAsync(TimeSpan timeout)
     {
-        var options = new KeyValueClientOptions { ConnectionString = $"{_first.Address},{_second.Address}", OperationTimeout = timeout };
-        var client = new KeyValueClient(options);
+        var client = TestClient.Of($"{_first.Address},{_second.Address}", timeout);
         _second.Freeze();
         await WaitUntilConnectedAsync(client);
         _second.Thaw();

@@ -106,11 +106,7 @@ public sealed class SlotMoveTests(SharedStores stores) : IAsyncLifetime, IDispos
         var dead = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         source.Reply = $"-MOVED {SharedStores.SlotOf("akkakv:lease:0")} {dead}";
         source.Nodes = $"a {dead}@1 master - 0 0 1 connected 0-16383\nb {replica.Address}@1 slave a 0 0 1 connected\n";
-        await using var client = new KeyValueClient(new KeyValueClientOptions
-        {
-            ConnectionString = source.Address,
-            OperationTimeout = Wait.Timeout,
-        });
+        await using var client = TestClient.Of(source.Address);
         await client.IncrementAsync("akkakv:lease:0");
         await client.IncrementAsync("akkakv:lease:0");
         var redirections = source.Requests;

@@ -7,13 +7,15 @@ namespace AkkaKv.Client.Tests;
 /// <summary>Addresses at which no server executes commands.</summary>
 public sealed class UnavailableServerTests
 {
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(0.2);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Connection_that_breaks_during_the_TLS_handshake_is_transient(bool resets)
     {
         using var balancer = new EmptyBalancer { Resets = resets };
-        await using var client = ClientOf($"{balancer.Address},ssl=true,password=x");
+        await using var client = TestClient.Of($"{balancer.Address},ssl=true,password=x", ShortTimeout);
 
         await WaitForFailedHandshakeAsync(() => client.GetAsync("key"));
     }
@@ -22,7 +24,7 @@ public sealed class UnavailableServerTests
     public async Task Blocking_commands_share_their_attempts_to_connect()
     {
         using var balancer = new EmptyBalancer();
-        await using var client = ClientOf(balancer.Address);
+        await using var client = TestClient.Of(balancer.Address, ShortTimeout);
         var started = Stopwatch.GetTimestamp();
 
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => WaitForFailedHandshakeAsync(() => client.ExecuteAsync("BLPOP", ["q", 0]))));
@@ -37,7 +39,7 @@ public sealed class UnavailableServerTests
     public async Task Script_that_a_server_has_refused_is_sent_to_the_next(string refusal)
     {
         using MockServer first = new() { Reply = $"-{refusal}" }, second = new() { Reply = $"-{refusal}" };
-        await using var client = ClientOf($"{first.Address},{second.Address}", Wait.Timeout);
+        await using var client = TestClient.Of($"{first.Address},{second.Address}");
 
         var reply = client.ExecuteAsync("EVAL", ["return 1", 1, "akkakv:lease:key"]);
         await Wait.UntilAsync(() => first.Requests > 0 && second.Requests > 0);
@@ -66,9 +68,6 @@ public sealed class UnavailableServerTests
 
         int Option(SocketOptionName name) => (int)socket.GetSocketOption(SocketOptionLevel.Tcp, name)!;
     }
-
-    private static KeyValueClient ClientOf(string connectionString, TimeSpan? timeout = null) =>
-        new(new KeyValueClientOptions { ConnectionString = connectionString, OperationTimeout = timeout ?? TimeSpan.FromSeconds(0.2) });
 
     /// <summary>The cause is known once a handshake has failed, which may take longer than one call.</summary>
     private static Task WaitForFailedHandshakeAsync(Func<Task> call) => Wait.UntilAsync(async () =>

@@ -36,8 +36,9 @@ public sealed class ColdReadTests
     [Fact]
     public async Task Cold_values_give_the_same_replies_and_are_loaded_in_advance()
     {
-        await using var resident = await KeyValueTestServer.StartAsync();
-        await using var cold = await KeyValueTestServer.StartAsync(static options => options with { Tiering = true, IsAlwaysCold = true });
+        await using var resident = await EmbeddedServers.StartTestServerAsync();
+        await using var cold = await EmbeddedServers.StartTestServerAsync(static options =>
+            options with { Tiering = true, IsAlwaysCold = true });
         using RawClient expected = new(resident.Port), actual = new(cold.Port);
         Assert.Equal(expected.Ask(Data), actual.Ask(Data));
         var values = await AllColdAsync(cold);
@@ -70,7 +71,7 @@ public sealed class ColdReadTests
     [Fact]
     public async Task A_read_fails_if_its_value_does_not_arrive_and_the_connection_continues()
     {
-        await using var server = await KeyValueTestServer.StartAsync(static options =>
+        await using var server = await EmbeddedServers.StartTestServerAsync(static options =>
             options with { Tiering = true, IsAlwaysCold = true, RequestTimeout = TimeSpan.FromSeconds(2) });
         using var client = new RawClient(server.Port);
         client.Require("SET", "key", "value");
@@ -90,8 +91,8 @@ public sealed class ColdReadTests
     [Fact]
     public async Task The_values_of_a_small_read_count_as_client_memory_while_they_are_loaded()
     {
-        await using var server = await KeyValueTestServer.StartAsync(static options =>
-            options with { Tiering = true, IsAlwaysCold = true, RequestTimeout = Wait.Timeout });
+        await using var server = await EmbeddedServers.StartTestServerAsync(static options =>
+            options with { Tiering = true, IsAlwaysCold = true });
         using RawClient client = new(server.Port), observer = new(server.Port);
         client.Require("SETRANGE", "key", "199999", "x");
         var (readers, disk) = ((await AllColdAsync(server)).Readers, new TaskCompletionSource());

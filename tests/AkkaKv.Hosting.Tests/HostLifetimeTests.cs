@@ -18,13 +18,7 @@ public sealed class HostLifetimeTests : IDisposable
     public async Task Store_serves_early_steps_ends_waits_when_its_host_stops_and_works_in_the_next_host()
     {
         var options = EmbeddedServers.OptionsFor(_folder.Root);
-        using var store = new KeyValueStore(options with
-        {
-            Servers = [options.Servers[0] with { Id = ServerId }],
-            ServerId = ServerId,
-            StartupTimeout = Wait.Timeout,
-            RequestTimeout = Wait.Timeout,
-        });
+        using var store = new KeyValueStore(options with { Servers = [options.Servers[0] with { Id = ServerId }], ServerId = ServerId });
 
         for (var run = 1; run <= 2; run++)
         {

@@ -26,12 +26,14 @@ public sealed class RestartLoginTests
     private static List<string> AskUntilLoginIsRequired(int port)
     {
         var replies = new List<string>();
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         while (true)
         {
+            timeout.Token.ThrowIfCancellationRequested();
             try
             {
                 using var client = new RawClient(port);
-                while (true)
+                while (!timeout.IsCancellationRequested)
                 {
                     var reply = client.Do(replies.Count % 2 == 0 ? ["ACL", "LIST"] : ["GET", "1"]);
                     if (reply.StartsWith("-NOAUTH ", StringComparison.Ordinal))

@@ -11,7 +11,7 @@ public sealed class StorageStatusTests
     [Fact]
     public async Task Figures_follow_writes_and_checkpoints()
     {
-        await using var server = await KeyValueTestServer.StartAsync();
+        await using var server = await EmbeddedServers.StartTestServerAsync();
         var (store, started) = (server.Store, DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         await WriteAsync(store, keys: 20);
         await CheckpointAsync(store);
@@ -39,7 +39,8 @@ public sealed class StorageStatusTests
     [Fact]
     public async Task Scrub_runs_at_its_interval_and_counts_the_file_that_it_has_replaced()
     {
-        await using var server = await KeyValueTestServer.StartAsync(options => options with { ScrubInterval = TimeSpan.FromSeconds(1) });
+        await using var server = await EmbeddedServers.StartTestServerAsync(static options =>
+            options with { ScrubInterval = TimeSpan.FromSeconds(1) });
         var store = server.Store;
         await WriteAsync(store, keys: 2);
         await CheckpointAsync(store);
@@ -55,7 +56,7 @@ public sealed class StorageStatusTests
     [Fact]
     public async Task Progress_is_shown_only_while_a_snapshot_is_loaded()
     {
-        await using var server = await KeyValueTestServer.StartAsync();
+        await using var server = await EmbeddedServers.StartTestServerAsync();
         var (store, progress) = (server.Store, server.Store.View.OutOfMemory.Loading);
 
         (progress.LoadedBytes, progress.Length) = (100, 800);

@@ -30,7 +30,7 @@ public sealed class TestServerTests
     [Fact]
     public async Task Server_takes_values_and_commands_that_are_longer_than_its_log_segments()
     {
-        await using var server = await KeyValueTestServer.StartAsync(options => options with { SnapshotAfter = 1 << 20 });
+        await using var server = await EmbeddedServers.StartTestServerAsync(options => options with { SnapshotAfter = 1 << 20 });
         var value = new byte[12 << 20];
         new Random(1).NextBytes(value);
 

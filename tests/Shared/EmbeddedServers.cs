@@ -16,6 +16,12 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
 {
     public const string SystemName = "shop";
 
+    /// <summary>
+    /// The lease of a store with several servers. A failover or a change of members waits for it, so it cannot outlast every pause, and
+    /// the leader may change at any time. Requests then wait for the next one.
+    /// </summary>
+    public static readonly TimeSpan ClusterLease = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<int, IHost> _hosts = [];
 
     public TemporaryFolder Folder { get; } = new();
@@ -30,8 +36,8 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
         return new ServerEndpoint(id, host, ports[0], ports[1]) { StreamPort = ports[2] };
     }
 
-    /// <summary>Returns the options of a single-server cluster.</summary>
-    public static KeyValueStoreOptions OptionsFor(string folder) => new()
+    /// <summary>Returns the options of a single server whose lease and requests survive the pauses of a loaded machine.</summary>
+    public static KeyValueStoreOptions OptionsFor(string folder) => MakePatient(new()
     {
         Servers = [NewEndpoint(1)],
         ServerId = 1,
@@ -39,21 +45,18 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
         BootstrapDelay = TimeSpan.Zero,
         MaxValueSize = 64 * 1024,
         LogSegmentSize = 8 * 1024 * 1024,
-    };
-
-    /// <summary>Returns the options of a single server whose lease and requests survive the pauses of a loaded machine.</summary>
-    public static KeyValueStoreOptions PatientOptionsFor(string folder) => OptionsFor(folder) with
-    {
         Lease = TimeSpan.FromSeconds(10),
-        RequestTimeout = Wait.Timeout,
-        StartupTimeout = Wait.Timeout,
         ClientThreads = 1,
-    };
+    });
+
+    /// <summary>Starts the server for an application's tests, with requests that survive the pauses of a loaded machine.</summary>
+    public static Task<KeyValueTestServer> StartTestServerAsync(Func<KeyValueStoreOptions, KeyValueStoreOptions>? configure = null) =>
+        KeyValueTestServer.StartAsync(options => configure?.Invoke(MakePatient(options)) ?? MakePatient(options));
 
     /// <summary>Returns the options of each server of a cluster of three.</summary>
     public static KeyValueStoreOptions[] ClusterOptionsFor(string folder)
     {
-        var options = OptionsFor(folder) with { StartupTimeout = Wait.Timeout, InsecureCluster = true };
+        var options = OptionsFor(folder) with { Lease = ClusterLease, InsecureCluster = true };
         options = options with { Servers = [options.Self, NewEndpoint(2), NewEndpoint(3)] };
         return [.. options.Servers.Select(one => options with { ServerId = one.Id, DataDirectory = Path.Combine(folder, $"{one.Id}") })];
     }
@@ -73,7 +76,8 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
     public static IHost Build(Action<AkkaConfigurationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka(SystemName, configure).AddKeyValueStore();
+        builder.Services.AddAkka(SystemName, akka => configure(akka.AddHocon(ClusterTimings.Hocon, HoconAddMode.Prepend)))
+            .AddKeyValueStore();
         return builder.Build();
     }
 
@@ -92,19 +96,22 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
         return host.StartAsync();
     }
 
-    /// <summary>Starts a cluster of the servers 1 to 3, and returns them. They need not be ready yet.</summary>
+    /// <summary>Starts a cluster of the servers 1 to 3, and returns them once it has formed and the singleton leads.</summary>
     public async Task<KeyValueStore[]> StartClusterAsync(Func<KeyValueStoreOptions, KeyValueStoreOptions> configure)
     {
         var all = ClusterOptionsFor(Folder.Root);
         await Task.WhenAll(all.Select(options => StartAsync(configure(options))));
-        return Array.ConvertAll(all, options => this[options.ServerId]);
+        var servers = Array.ConvertAll(all, options => this[options.ServerId]);
+        await Wait.UntilAsync(() => Running.Select(SystemOf).All(system => ClusterTimings.HasFormed(system, all.Length)));
+        await Wait.UntilAsync(() => servers.All(static server => server.View.Status is { Ready: true, IsLeaderStandby: false }));
+        return servers;
     }
 
     /// <summary>Starts single-server stores with the numbers from 0, and waits until each could become a shard.</summary>
     public Task StartStoresAsync(int count, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null) =>
         Task.WhenAll(Enumerable.Range(0, count).Select(async number =>
         {
-            var options = PatientOptionsFor(DirectoryOf(number));
+            var options = OptionsFor(DirectoryOf(number));
             await StartAsync(configure?.Invoke(number, options) ?? options, number);
 
             // The listing and the newer commands follow the entry that makes the server ready.
@@ -131,11 +138,8 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
         var (store, system) = (this[number], SystemOf(number));
         _hosts.Remove(number, out var host);
         await CrashAsync(host!, system);
-        await store.WhenClosed;
+        await store.WhenClosed.WaitAsync(Wait.Timeout);
     }
-
-    /// <summary>Ends the servers without the seconds that leaving a cluster takes.</summary>
-    public Task CrashAllAsync() => Task.WhenAll(Running.Select(CrashAsync));
 
     public async Task StopAsync(int number)
     {
@@ -143,14 +147,18 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
         using var host = _hosts[number];
         _hosts.Remove(number, out _);
         await host.StopAsync();
-        await store.WhenClosed;
+        await store.WhenClosed.WaitAsync(Wait.Timeout);
     }
 
+    /// <summary>Ends the servers without the seconds that leaving a cluster takes.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Running.Select(StopAsync));
+        await Task.WhenAll(Running.Select(CrashAsync));
         Folder.Dispose();
     }
+
+    private static KeyValueStoreOptions MakePatient(KeyValueStoreOptions options) =>
+        options with { RequestTimeout = Wait.Timeout, StartupTimeout = Wait.Timeout, DownAfter = Wait.Timeout };
 
     private async Task<byte[]?> ReadListingAsync(int number) => (await this[number].ExecuteAsync("SHARD", ["STATE"])).AsList()[1].AsBytes();
 }

@@ -29,9 +29,7 @@ internal sealed class BareCluster : IAsyncDisposable
 
     /// <summary>Waits until every given system sees exactly these systems as Up.</summary>
     public static Task AllUpAsync(params ActorSystem[] systems) => Wait.UntilAsync(
-        () => systems.All(system => Cluster.Get(system).State.Members is var members
-            && members.Count == systems.Length && members.All(member => member.Status == MemberStatus.Up)),
-        $"{systems.Length} members are up");
+        () => systems.All(system => ClusterTimings.HasFormed(system, systems.Length)), $"{systems.Length} members are up");
 
     /// <summary>Returns the status of an initialized replica that knows no leader.</summary>
     public static ReplicaStatus StatusOf(byte ordinal) => new ReplicaView(new ReplicaId(ordinal)).Status with { Mode = StoreMode.Voter };
@@ -69,7 +67,7 @@ internal sealed class BareCluster : IAsyncDisposable
         // Downing skips the leave, which no member would remain to confirm.
         foreach (var cluster in _systems.Where(system => !system.WhenTerminated.IsCompleted).Select(Cluster.Get))
             cluster.Down(cluster.SelfAddress);
-        await Task.WhenAll(_systems.Select(system => system.Terminate()));
+        await Task.WhenAll(_systems.Select(system => system.Terminate())).WaitAsync(Wait.Timeout);
     }
 
     private ActorSystem Create(int number, string hocon, params Setup[] setups)
@@ -77,6 +75,7 @@ internal sealed class BareCluster : IAsyncDisposable
         var config = ConfigurationFactory.ParseString($$"""
             akka.loggers = []
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Addresses[number].Port}} }
+            {{ClusterTimings.Hocon}}
             {{hocon}}
             """);
         var bootstrap = BootstrapSetup.Create().WithConfig(config.WithFallback(InProcessCluster.ShippedConfig));

@@ -13,7 +13,8 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Actors.Tests.Clustering;
 
 /// <summary>
-/// The servers of one cluster as actor systems in this process, with loopback remoting, real storage and the shipped configuration.
+/// The servers of one cluster as actor systems in this process, with loopback remoting, real storage and, apart from its timings, the
+/// shipped configuration.
 /// </summary>
 internal sealed class InProcessCluster : IAsyncDisposable
 {
@@ -36,6 +37,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
     public ImmutableArray<Server> All { get; }
 
+    /// <summary>Returns a cluster that has formed, and whose singleton leads.</summary>
     public static async Task<InProcessCluster> StartedAsync(int count, Action<Server>? configure = null)
     {
         var servers = new InProcessCluster(count);
@@ -45,10 +47,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
             server.Start();
         }
 
-        await Wait.UntilAsync(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
-        await Wait.UntilAsync(
-            () => servers.All.All(server => Akka.Cluster.Cluster.Get(server.System).SelfMember.Status == Akka.Cluster.MemberStatus.Up),
-            "all servers are members of the Akka.NET cluster");
+        await BareCluster.AllUpAsync([.. servers.All.Select(static server => server.System)]);
+        await servers.LeaderAsync();
         return servers;
     }
 
@@ -146,16 +146,19 @@ internal sealed class InProcessCluster : IAsyncDisposable
             _loaders.Clear();
         }
 
-        /// <summary>Writes a key as a client session does, retrying while there is no leader.</summary>
-        public async Task PutAsync(string key, string value)
-        {
-            ClientReply reply;
-            do
-                reply = await SubmitAsync(writer => writer.Set(Bytes(key), Bytes(value)));
-            while (reply.Status is ReplyStatus.Loading or ReplyStatus.TryAgain or ReplyStatus.NoReplicas);
+        public async Task PutAsync(string key, string value) =>
+            Assert.Equal("+OK\r\n", await CommitAsync(writer => writer.Set(Bytes(key), Bytes(value))));
 
+        /// <summary>Commits commands, and repeats them only if they were not executed. Returns the replies.</summary>
+        public async Task<string> CommitAsync(Action<OperationWriter> write)
+        {
+            ClientReply reply = default;
+            await Wait.UntilAsync(
+                async () => (reply = await SubmitAsync(write)).Status
+                    is not (ReplyStatus.Loading or ReplyStatus.TryAgain or ReplyStatus.NoReplicas),
+                "the server accepts a write");
             Assert.Equal(ReplyStatus.Committed, reply.Status);
-            Assert.Equal("+OK\r\n"u8, reply.Results.Span);
+            return Encoding.UTF8.GetString(reply.Results.Span);
         }
 
         public Task<ClientReply> SubmitAsync(Action<OperationWriter> write)
@@ -185,9 +188,10 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 Self = id,
                 Roster = Roster.Configured(servers._addresses.Length),
                 Configuration = 7,
-                // Long enough to survive the pauses of a loaded machine.
-                Lease = TimeSpan.FromSeconds(1),
-                RequestTimeout = TimeSpan.FromSeconds(30),
+                // The leader survives the pauses of a loaded machine. Only a failover after a crash would wait for the lease.
+                Lease = TimeSpan.FromSeconds(10),
+                LeaderSilence = Wait.Timeout,
+                RequestTimeout = Wait.Timeout,
                 TransferTimeout = TransferTimeout,
             },
             Peers = LoopbackPeers.Of(
@@ -210,7 +214,9 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
         private Config Configuration()
         {
-            var seeds = string.Join(", ", servers._addresses.Select(address => $"\"{address}\""));
+            // With a fixed first seed, a slow reply would make a restarted server form a second cluster.
+            var running = servers.All.Where(static server => server.IsRunning).DefaultIfEmpty(this);
+            var seeds = string.Join(", ", running.Select(static server => $"\"{server.Address}\""));
             return ConfigurationFactory.ParseString(
                 $$"""
                 akka.loglevel = WARNING
@@ -218,7 +224,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Address.Port}} }
                 akka.cluster.roles = [{{SingletonPlacement.InOwnCluster.Role}}]
                 akka.cluster.seed-nodes = [{{seeds}}]
-                akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s
+                akka.cluster.failure-detector.acceptable-heartbeat-pause = 2m
+                {{ClusterTimings.Hocon}}
                 """)
                 .WithFallback(ShippedConfig);
         }

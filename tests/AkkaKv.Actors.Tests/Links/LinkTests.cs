@@ -65,9 +65,10 @@ public sealed class LinkTests : IDisposable
         await channel.WriteAsync(1, CallOf("slow"));
         await channel.WriteAsync(2, CallOf("fast"));
         var (replies, heartbeats) = (new List<int>(), 0);
+        using var timeout = new CancellationTokenSource(StreamServer.Timeout);
         while (replies.Count < 2)
         {
-            var (id, kind, length) = await channel.ReadHeaderAsync().WaitAsync(StreamServer.Timeout);
+            var (id, kind, length) = await channel.ReadHeaderAsync().WaitAsync(timeout.Token);
             await channel.ReadPayloadAsync(length);
             if (kind == LinkFrameKind.Done) replies.Add(id);
             if (kind == LinkFrameKind.Heartbeat && replies.Count == 1 && ++heartbeats == 2) _receiver.Gate.SetResult();
@@ -86,9 +87,10 @@ public sealed class LinkTests : IDisposable
         for (var id = 1; id <= count; id++)
             await channel.WriteAsync(id, new LinkFrame(LinkFrameKind.Query));
         await channel.WriteAsync(count + 1, CallOf("fast"));
+        using var timeout = new CancellationTokenSource(StreamServer.Timeout);
         for (var replies = 0; replies <= count;)
         {
-            var (_, kind, length) = await channel.ReadHeaderAsync().WaitAsync(StreamServer.Timeout);
+            var (_, kind, length) = await channel.ReadHeaderAsync().WaitAsync(timeout.Token);
             await channel.ReadPayloadAsync(length);
             if (kind != LinkFrameKind.Done || ++replies > 1) continue;
             Assert.Equal(QueryQueue.SlowMax + 1, _receiver.Submitted.Count);

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -24,9 +23,7 @@ public sealed class ReplicaRepairTests
         for (var i = 0; i < 10; i++)
             await leader.PutAsync("filler", new string('x', 10_000));
         await Wait.UntilAsync(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");
-        var reply = await leader.SubmitAsync(writer => writer.IncrementBy("counter"u8, 1));
-
-        Assert.Equal(":11\r\n", Encoding.ASCII.GetString(reply.Results.Span));
+        Assert.Equal(":11\r\n", await leader.CommitAsync(writer => writer.IncrementBy("counter"u8, 1)));
         await Wait.UntilAsync(() => IsRepaired(victim.View, corrupted), "the server is repaired");
         Assert.Equal((ReplyStatus.Committed, "11"), await victim.ReadAsync("counter"));
 

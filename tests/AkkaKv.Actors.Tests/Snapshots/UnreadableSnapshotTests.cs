@@ -12,9 +12,9 @@ public sealed class UnreadableSnapshotTests
     {
         await using var servers = await InProcessCluster.StartedAsync(1);
         var server = await servers.LeaderAsync();
-        await server.SubmitAsync(writer => writer.Add("SADD", "set", "member"));
+        await server.CommitAsync(writer => writer.Add("SADD", "set", "member"));
         await WriteUntil(() => server.View.Status.Snapshot > LogIndex.Zero);
-        await server.SubmitAsync(writer => writer.Add("SADD", "damaged", "member"));
+        await server.CommitAsync(writer => writer.Add("SADD", "damaged", "member"));
         var damagedAt = server.View.State.AppliedIndex;
 
         Damage(server.View.State);
@@ -23,7 +23,7 @@ public sealed class UnreadableSnapshotTests
         Assert.InRange(server.View.Status.Snapshot.Value, 1, damagedAt.Value);
         Assert.Null(server.Fatal);
 
-        await server.SubmitAsync(writer => writer.Delete("damaged"u8));
+        await server.CommitAsync(writer => writer.Delete("damaged"u8));
         await WriteUntil(() => server.View.Status is { IsSnapshotUnreadable: false } status && status.Snapshot > damagedAt);
 
         async Task WriteUntil(Func<bool> condition)

@@ -20,7 +20,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
     private const string Singleton = "-singleton-";
     private const string DocumentedRules = "~akkakv:* +@connection +info +eval +get +set +del +pexpire +time";
 
-    /// <summary>Short intervals, and a transport that can drop messages.</summary>
+    /// <summary>Short intervals, a transport that can drop messages, and a failure detector that no pause misleads.</summary>
     private const string Settings = """
         akka.remote.dot-netty.tcp.applied-adapters = [trttl]
         akka.cluster {
@@ -28,7 +28,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
           leader-actions-interval = 100ms
           unreachable-nodes-reaper-interval = 200ms
           retry-unsuccessful-join-after = 500ms
-          failure-detector { heartbeat-interval = 200ms, acceptable-heartbeat-pause = 3s }
+          failure-detector.implementation-class = "AkkaKv.Client.Tests.ManualFailureDetector, AkkaKv.Client.Tests"
           split-brain-resolver { stable-after = 1s, down-all-when-unstable = off }
           split-brain-resolver.lease-majority { acquire-lease-delay-for-minority = 0s, release-after = 10m }
           sharding { retry-interval = 200ms, shard-failure-backoff = 200ms }
@@ -67,6 +67,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
             _embedded.AddRange(stores.Select(options => new KeyValueStore(options)));
         foreach (var node in stores.Select(options => options.Self))
             await StartNodeAsync(lease, node.ClusterPort, seedPort: stores[0].Self.ClusterPort);
+        await Wait.UntilAsync(() => _nodes.All(node => ClusterTimings.HasFormed(node.System, _nodes.Count)));
         await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0]);
         Assert.Contains(0, await LocateEntitiesAsync());
 
@@ -161,10 +162,8 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
         var transport = ((IRemoteActorRefProvider)isolated.System.Provider).Transport;
         foreach (var other in others.Select(other => other.SelfAddress))
             await transport.ManagementCommand(new SetThrottle(other, ThrottleTransportAdapter.Direction.Both, Blackhole.Instance));
-        await Wait.UntilAsync(() =>
-        {
-            others.ForEach(other => cluster.FailureDetector.Heartbeat(other.SelfAddress));
-            return others.All(other => other.State.Members.All(member => member.Address != cluster.SelfAddress));
-        });
+        others.ForEach(other => ManualFailureDetector.Suspect(other, cluster));
+        await Wait.UntilAsync(() => others.All(other => other.State.Members.All(member => member.Address != cluster.SelfAddress)));
+        others.ForEach(other => ManualFailureDetector.Suspect(cluster, other));
     }
 }

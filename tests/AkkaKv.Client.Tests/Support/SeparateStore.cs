@@ -25,14 +25,9 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
         var (certificate, key) = _certificates.Write("server");
         var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, Clients = true };
         _servers = await _embedded.StartClusterAsync(options => options with { Tls = tls, Requirepass = "secret" });
-        await Wait.UntilAsync(() => _servers.All(server => server.View.Status.Ready));
     }
 
-    public async Task DisposeAsync()
-    {
-        await _embedded.CrashAllAsync();
-        await _embedded.DisposeAsync();
-    }
+    public Task DisposeAsync() => _embedded.DisposeAsync().AsTask();
 
     public void Dispose()
     {
@@ -67,7 +62,7 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
     {
         ConnectionString = $"{Endpoints},ssl=true,{login}",
         ConfigureConnection = trustsServers ? options => options.TrustIssuer(_certificates.AuthorityFile) : null,
-        OperationTimeout = TimeSpan.FromSeconds(20),
+        OperationTimeout = Wait.Timeout,
     });
 
     public async Task<bool> HasTrackingClientAsync()

@@ -11,7 +11,6 @@ public sealed class InProcessCommandTests
         using var folder = new TemporaryFolder();
         var options = EmbeddedServers.OptionsFor(folder.Root) with
         {
-            StartupTimeout = Wait.Timeout,
             Requirepass = "secret",
             MaxClients = 1,
             MaxValueSize = 8 << 20,

@@ -78,9 +78,8 @@ public sealed class GuestClusterTests : IAsyncLifetime
 
     private async Task AssertSingletonLeadsAsync()
     {
-        var cluster = Cluster.Get(SystemOf(Web));
-        await Wait.UntilAsync(() => cluster.State.Members.Count(member => member.Status == MemberStatus.Up) == _nodes.Length);
-        var oldest = cluster.State.Members.Where(member => member.HasRole("akkakv")).Min(Member.AgeOrdering)!;
+        await Wait.UntilAsync(() => ClusterTimings.HasFormed(SystemOf(Web), _nodes.Length));
+        var oldest = Cluster.Get(SystemOf(Web)).State.Members.Where(member => member.HasRole("akkakv")).Min(Member.AgeOrdering)!;
         var ordinal = Array.IndexOf(_akkaPorts, oldest.Address.Port) - 1;
         await Wait.UntilAsync(
             () => Backends.All(node => StoreOf(node).View.Status is { Ready: true } status && status.Leader?.Ordinal == ordinal));
@@ -143,5 +142,6 @@ public sealed class GuestClusterTests : IAsyncLifetime
         MaxValueSize = 64 * 1024,
         LogSegmentSize = 8 * 1024 * 1024,
         RequestTimeout = Timeout,
+        StartupTimeout = Timeout,
     };
 }

@@ -11,7 +11,8 @@ public sealed class StoreMembersTests
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);
         await using var servers = new EmbeddedServers();
-        var (first, second) = (EmbeddedServers.OptionsFor(servers.DirectoryOf(1)), EmbeddedServers.OptionsFor(servers.DirectoryOf(2)));
+        var first = EmbeddedServers.OptionsFor(servers.DirectoryOf(1)) with { Lease = EmbeddedServers.ClusterLease };
+        var second = EmbeddedServers.OptionsFor(servers.DirectoryOf(2)) with { Lease = first.Lease };
         var successor = second.Servers[0] with { Id = 2 };
         await servers.StartAsync(first);
         var old = servers[1];

@@ -10,20 +10,7 @@ namespace AkkaKv.Hosting.Tests.Rosters;
 internal sealed class ChangingCluster : EmbeddedServers
 {
     /// <summary>The shared settings. They list no servers.</summary>
-    public KeyValueStoreOptions Settings => new()
-    {
-        Servers = [],
-        DataDirectory = Folder.Root,
-        BootstrapDelay = TimeSpan.Zero,
-        MaxValueSize = 64 * 1024,
-        LogSegmentSize = 8 * 1024 * 1024,
-        ClientThreads = 1,
-
-        // Long enough to survive the pauses of a loaded machine.
-        Lease = TimeSpan.FromSeconds(1),
-        RequestTimeout = TimeSpan.FromSeconds(30),
-        DownAfter = TimeSpan.FromSeconds(30),
-    };
+    public KeyValueStoreOptions Settings => OptionsFor(Folder.Root) with { Servers = [], ServerId = 0, Lease = ClusterLease };
 
     public ServerEndpoint First { get; } = NewEndpoint(1);
 

@@ -12,7 +12,7 @@ public sealed class SharedStore : IAsyncLifetime
     public KeyValueTestServer Server { get; private set; } = null!;
 
     public async Task InitializeAsync() => Server = await KeyValueTestServer.StartAsync(
-        options => options with { MaxValueSize = 2 * 1024 * 1024, StartupTimeout = Wait.Timeout });
+        options => options with { MaxValueSize = 2 * 1024 * 1024, StartupTimeout = Wait.Timeout, RequestTimeout = Wait.Timeout });
 
     public Task DisposeAsync() => Server.DisposeAsync().AsTask();
 }
