@@ -128,7 +128,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
     [Fact]
     public async Task Every_server_takes_writes_and_a_crash_loses_no_increment_lock_or_watch()
     {
-        await using var cluster = new EmbeddedServers(TestNode.LogOnlyErrors);
+        await using var cluster = new EmbeddedServers();
         var servers = await cluster.StartClusterAsync(static options => options with { RedisCluster = true });
         foreach (var server in servers)
         {

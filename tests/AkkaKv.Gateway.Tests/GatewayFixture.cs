@@ -21,7 +21,7 @@ internal sealed class GatewayFixture : IDisposable
         return (folder, IssueServerCertificate(folder));
     });
 
-    private readonly ActorSystem _system = ActorSystem.Create("gateway");
+    private readonly ActorSystem _system = ActorSystem.Create("gateway", TestLogger.HoconFor("gateway"));
     private readonly List<RawClient> _clients = [];
     private readonly CertificateFolder? _certificates;
 

@@ -10,9 +10,8 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaKv.Testing;
 
 /// <summary>Numbered applications in this process that each embed a server, and a directory for their data.</summary>
-/// <param name="configureApplication">Configures each application, before its server is added.</param>
 [SuppressMessage("Performance", "CA1852", Justification = "Only some of the projects that compile this file have subclasses.")]
-internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder>? configureApplication = null) : IAsyncDisposable
+internal class EmbeddedServers : IAsyncDisposable
 {
     public const string SystemName = "shop";
 
@@ -51,7 +50,11 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
 
     /// <summary>Starts the server for an application's tests, with requests that survive the pauses of a loaded machine.</summary>
     public static Task<KeyValueTestServer> StartTestServerAsync(Func<KeyValueStoreOptions, KeyValueStoreOptions>? configure = null) =>
-        KeyValueTestServer.StartAsync(options => configure?.Invoke(MakePatient(options)) ?? MakePatient(options));
+        KeyValueTestServer.StartAsync(defaults =>
+        {
+            var options = MakePatient(defaults) with { AkkaConfig = TestLogger.HoconFor("test-server") };
+            return configure?.Invoke(options) ?? options;
+        });
 
     /// <summary>Returns the options of each server of a cluster of three.</summary>
     public static KeyValueStoreOptions[] ClusterOptionsFor(string folder)
@@ -73,11 +76,12 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
     public static IHost Build(KeyValueStoreOptions options, Action<Exception>? onFatal = null) =>
         Build(akka => akka.WithKeyValueStore(options, onFatal));
 
-    public static IHost Build(Action<AkkaConfigurationBuilder> configure)
+    /// <param name="name">The name of the application's log.</param>
+    public static IHost Build(Action<AkkaConfigurationBuilder> configure, string name = "application")
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka(SystemName, akka => configure(akka.AddHocon(ClusterTimings.Hocon, HoconAddMode.Prepend)))
-            .AddKeyValueStore();
+        var hocon = $"{ClusterTimings.Hocon}\n{TestLogger.HoconFor(name)}";
+        builder.Services.AddAkka(SystemName, akka => configure(akka.AddHocon(hocon, HoconAddMode.Prepend))).AddKeyValueStore();
         return builder.Build();
     }
 
@@ -91,7 +95,7 @@ internal class EmbeddedServers(Func<AkkaConfigurationBuilder, AkkaConfigurationB
     /// <param name="number">The number of the application; null for the id of its server.</param>
     public Task StartAsync(KeyValueStoreOptions options, int? number = null)
     {
-        var host = Build(akka => (configureApplication?.Invoke(akka) ?? akka).WithKeyValueStore(options));
+        var host = Build(akka => akka.WithKeyValueStore(options), $"server-{number ?? options.ServerId}");
         _hosts[number ?? options.ServerId] = host;
         return host.StartAsync();
     }

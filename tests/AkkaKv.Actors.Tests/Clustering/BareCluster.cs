@@ -22,7 +22,6 @@ internal sealed class BareCluster : IAsyncDisposable
 
     /// <summary>Starts a member that has all others as its seed nodes.</summary>
     public ActorSystem StartSeeded(int number) => Create(number, $$"""
-        akka.loglevel = WARNING
         akka.cluster.seed-nodes = [{{string.Join(", ", Addresses.Select(address => $"\"{address}\""))}}]
         akka.cluster.min-nr-of-members = {{(Addresses.Length / 2) + 1}}
         """);
@@ -73,7 +72,7 @@ internal sealed class BareCluster : IAsyncDisposable
     private ActorSystem Create(int number, string hocon, params Setup[] setups)
     {
         var config = ConfigurationFactory.ParseString($$"""
-            akka.loggers = []
+            {{TestLogger.HoconFor($"member-{number}")}}
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Addresses[number].Port}} }
             {{ClusterTimings.Hocon}}
             {{hocon}}

@@ -219,7 +219,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             var seeds = string.Join(", ", running.Select(static server => $"\"{server.Address}\""));
             return ConfigurationFactory.ParseString(
                 $$"""
-                akka.loglevel = WARNING
+                {{TestLogger.HoconFor($"server-{id.Ordinal}")}}
                 akka.coordinated-shutdown.run-by-actor-system-terminate = off
                 akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Address.Port}} }
                 akka.cluster.roles = [{{SingletonPlacement.InOwnCluster.Role}}]

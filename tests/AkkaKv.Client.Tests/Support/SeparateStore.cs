@@ -7,7 +7,7 @@ namespace AkkaKv.Client.Tests;
 public sealed class SeparateStore : IAsyncLifetime, IDisposable
 {
     private readonly CertificateFolder _certificates = new();
-    private readonly EmbeddedServers _embedded = new(TestNode.LogOnlyErrors);
+    private readonly EmbeddedServers _embedded = new();
     private KeyValueStore[] _servers = [];
     private FaultyProxy? _balancer;
 

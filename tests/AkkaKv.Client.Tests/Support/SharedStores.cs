@@ -9,7 +9,7 @@ namespace AkkaKv.Client.Tests;
 [SuppressMessage("Design", "CA1001", Justification = "xUnit disposes a fixture through IAsyncLifetime.")]
 public sealed class SharedStores : IAsyncLifetime
 {
-    private readonly EmbeddedServers _embedded = new(TestNode.LogOnlyErrors);
+    private readonly EmbeddedServers _embedded = new();
 
     public KeyValueStore Single => _embedded[2];
 

@@ -15,14 +15,11 @@ internal sealed class TestNode(IHost host) : IAsyncDisposable
     public static async Task<TestNode> StartAsync(Action<AkkaConfigurationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka(SystemName, akka => configure(LogOnlyErrors(akka)));
+        builder.Services.AddAkka(SystemName, akka => configure(akka.AddHocon(TestLogger.HoconFor("node"), HoconAddMode.Prepend)));
         var host = builder.Build();
         await host.StartAsync();
         return new TestNode(host);
     }
-
-    public static AkkaConfigurationBuilder LogOnlyErrors(AkkaConfigurationBuilder akka) =>
-        akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend);
 
     /// <summary>Crashes the node.</summary>
     public ValueTask DisposeAsync() => new(EmbeddedServers.CrashAsync(host, System));

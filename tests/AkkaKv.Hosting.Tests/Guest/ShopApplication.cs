@@ -21,7 +21,6 @@ internal static class ShopApplication
 
     /// <summary>Short intervals, so that a rolling restart takes seconds.</summary>
     private const string Timings = """
-        akka.loglevel = ERROR
         akka.cluster {
           gossip-interval = 100ms
           leader-actions-interval = 100ms
@@ -38,6 +37,7 @@ internal static class ShopApplication
     public static void Configure(AkkaConfigurationBuilder akka, string role, int port, int seedPort, string folder)
     {
         akka.AddHocon(Timings, HoconAddMode.Prepend)
+            .AddHocon(TestLogger.HoconFor($"{role}-{port}"), HoconAddMode.Prepend)
             .AddHocon($"akka.persistence.snapshot-store.local.dir = \"{folder.Replace('\\', '/')}/snapshots\"", HoconAddMode.Prepend)
             .WithCustomSerializer("orders", [typeof(ShopOrder)], system => new OrderSerializer(system))
             .WithRemoting("127.0.0.1", port)

@@ -11,8 +11,13 @@ public sealed class SharedStore : IAsyncLifetime
 {
     public KeyValueTestServer Server { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Server = await KeyValueTestServer.StartAsync(
-        options => options with { MaxValueSize = 2 * 1024 * 1024, StartupTimeout = Wait.Timeout, RequestTimeout = Wait.Timeout });
+    public async Task InitializeAsync() => Server = await KeyValueTestServer.StartAsync(static options => options with
+    {
+        MaxValueSize = 2 * 1024 * 1024,
+        StartupTimeout = Wait.Timeout,
+        RequestTimeout = Wait.Timeout,
+        AkkaConfig = TestLogger.HoconFor("store"),
+    });
 
     public Task DisposeAsync() => Server.DisposeAsync().AsTask();
 }

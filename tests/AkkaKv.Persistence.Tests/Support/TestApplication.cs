@@ -17,7 +17,6 @@ internal sealed class TestApplication(IHost host)
 {
     /// <summary>Only a test that shortens a timeout reaches it.</summary>
     private const string Settings = """
-        akka.loglevel = OFF
         akka.persistence.journal-plugin-fallback { circuit-breaker.call-timeout = 2m, recovery-event-timeout = 2m }
         akka.persistence.snapshot-store-plugin-fallback.circuit-breaker.call-timeout = 2m
         """;
@@ -31,7 +30,8 @@ internal sealed class TestApplication(IHost host)
     public static async Task<TestApplication> StartAsync(Action<AkkaConfigurationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddAkka("shop", akka => configure(akka.AddHocon(Settings, HoconAddMode.Prepend))).AddHealthChecks();
+        var hocon = $"{Settings}\n{TestLogger.HoconFor("application")}";
+        builder.Services.AddAkka("shop", akka => configure(akka.AddHocon(hocon, HoconAddMode.Prepend))).AddHealthChecks();
         var host = builder.Build();
         await host.StartAsync();
         return new TestApplication(host);
