@@ -69,7 +69,9 @@ internal class EmbeddedServers : IAsyncDisposable
     {
         ((ExtendedActorSystem)system).Abort();
         await system.WhenTerminated.WaitAsync(Wait.Timeout);
-        host.Dispose();
+
+        // Disposal waits until the shutdown steps have timed out, because their actors are gone.
+        new Thread(host.Dispose) { IsBackground = true }.Start();
         Environment.ExitCode = 0; // Akka.Hosting reports the termination as a failure of the process.
     }
 

@@ -91,6 +91,9 @@ internal sealed class InProcessCluster : IAsyncDisposable
         /// <summary>Replaces the real directory from the next start.</summary>
         public SimulatedFileSystem? Disk { get; set; }
 
+        /// <summary>The default outlasts the pauses of a loaded machine. A failover and a replaced disk wait this long.</summary>
+        public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(10);
+
         public TimeSpan TransferTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
         public ReplicaId Id => id;
@@ -188,8 +191,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 Self = id,
                 Roster = Roster.Configured(servers._addresses.Length),
                 Configuration = 7,
-                // The leader survives the pauses of a loaded machine. Only a failover after a crash would wait for the lease.
-                Lease = TimeSpan.FromSeconds(10),
+                Lease = Lease,
                 LeaderSilence = Wait.Timeout,
                 RequestTimeout = Wait.Timeout,
                 TransferTimeout = TransferTimeout,

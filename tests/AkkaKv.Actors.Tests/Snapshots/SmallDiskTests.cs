@@ -48,7 +48,8 @@ public sealed class SmallDiskTests
     [Fact]
     public async Task A_server_without_room_for_a_snapshot_returns_after_keys_are_deleted()
     {
-        await using var servers = await InProcessCluster.StartedAsync(3, static server => server.TransferTimeout = TimeSpan.FromSeconds(2));
+        await using var servers = await InProcessCluster.StartedAsync(
+            3, static server => (server.Lease, server.TransferTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)));
         var leader = await servers.LeaderAsync();
         var small = servers.All.Last(server => server != leader);
         await small.LeaveAsync();
