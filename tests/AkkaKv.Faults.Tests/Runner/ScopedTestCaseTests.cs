@@ -15,7 +15,7 @@ public sealed class ScopedTestCaseTests : IDisposable
     private static readonly AsyncLocal<Action?> Body = new();
 
     /// <summary>The runtime initializes this field in whichever test reads it first, so it is created without that test's scope.</summary>
-    private static readonly TestLog FixtureLog = OutsideTests(static () => new TestLog("shared"));
+    private static readonly KeptLog FixtureLog = OutsideTests(static () => new KeptLog("shared"));
 
     private readonly TestClock _clock = new();
     private readonly Results _results = new();
@@ -76,7 +76,7 @@ public sealed class ScopedTestCaseTests : IDisposable
         var rows = 0;
         await RunAsync(nameof(Subjects.Theory), () =>
         {
-            new TestLog("row").Write((++rows).ToString(CultureInfo.InvariantCulture));
+            new KeptLog("row").Write((++rows).ToString(CultureInfo.InvariantCulture));
             Assert.NotEqual(2, rows);
         });
 
@@ -92,7 +92,7 @@ public sealed class ScopedTestCaseTests : IDisposable
         var summary = await RunAsync(nameof(Subjects.Fact), () =>
         {
             cluster[1].Start();
-            new TestLog("stuck").Write("the last words");
+            new KeptLog("stuck").Write("the last words");
             _clock.Advance(Deadline);
             release.Task.Wait();
         });

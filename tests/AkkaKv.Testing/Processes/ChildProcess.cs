@@ -19,7 +19,7 @@ internal sealed partial class ChildProcess : IDisposable
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="environment">Environment variables to add.</param>
-    /// <param name="onLine">Receives each line of the output; null for a <see cref="TestLog"/> of its own.</param>
+    /// <param name="onLine">Receives each line of the output; null for a <see cref="KeptLog"/> of its own.</param>
     /// <param name="directory">The working directory; null for that of this process.</param>
     public ChildProcess(
         string[] command, Dictionary<string, string>? environment = null, Action<string>? onLine = null, string? directory = null)
@@ -160,10 +160,10 @@ internal sealed partial class ChildProcess : IDisposable
         _process.Dispose();
     }
 
-    private static TestLog LogOf(string[] command)
+    private static KeptLog LogOf(string[] command)
     {
         var program = Array.Find(command, static word => word.EndsWith(".dll", StringComparison.Ordinal)) ?? command[0];
-        var log = new TestLog(Path.GetFileNameWithoutExtension(program));
+        var log = new KeptLog(Path.GetFileNameWithoutExtension(program));
         log.Write($"---- {DateTime.UtcNow:HH:mm:ss.fff} {string.Join(' ', command)}");
         return log;
     }

@@ -9,7 +9,7 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(1) };
 
-    private readonly TestLog _log = new($"server-{id}-port-{ports.Client}");
+    private readonly KeptLog _log = new($"server-{id}-port-{ports.Client}");
 
     /// <summary>The log can be followed in this file, which also outlives a crash of the test process.</summary>
     private readonly StreamWriter _logFile = new(cluster.At($"server-{id}.log")) { AutoFlush = true };

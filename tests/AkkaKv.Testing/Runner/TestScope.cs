@@ -16,9 +16,9 @@ internal sealed class TestScope : IDisposable
     private static readonly AsyncLocal<TestScope?> Entered = new();
 
     /// <summary>The logs created outside any test. Null in a program, such as a benchmark, in which no test could save them.</summary>
-    private static ConcurrentQueue<TestLog>? _fixtureLogs;
+    private static ConcurrentQueue<KeptLog>? _fixtureLogs;
 
-    private readonly ConcurrentQueue<TestLog> _logs = new();
+    private readonly ConcurrentQueue<KeptLog> _logs = new();
     private readonly ConcurrentQueue<TemporaryFolder> _folders = new();
     private readonly ConcurrentQueue<ChildProcess> _processes = new();
     private readonly string _name;
@@ -76,7 +76,7 @@ internal sealed class TestScope : IDisposable
         return 0;
     });
 
-    public static void Add(TestLog log) => (Current?._logs ?? _fixtureLogs)?.Enqueue(log);
+    public static void Add(KeptLog log) => (Current?._logs ?? _fixtureLogs)?.Enqueue(log);
 
     public static void Add(ChildProcess process) => Current?._processes.Enqueue(process);
 
@@ -133,7 +133,7 @@ internal sealed class TestScope : IDisposable
     }
 
     /// <summary>The files are numbered in the order in which the logs were created.</summary>
-    private static void Save(IEnumerable<TestLog> logs, string directory, string prefix)
+    private static void Save(IEnumerable<KeptLog> logs, string directory, string prefix)
     {
         foreach (var (index, log) in logs.Index())
         {

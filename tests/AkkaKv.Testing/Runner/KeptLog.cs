@@ -5,12 +5,12 @@ namespace AkkaKv.Testing;
 /// <summary>
 /// The log of a server, a process or an actor system. A failed test saves the logs that it has created, and those of the fixtures.
 /// </summary>
-internal sealed class TestLog
+internal sealed class KeptLog
 {
     private readonly ConcurrentQueue<string> _lines = new();
 
     /// <param name="name">The name of the file, without an extension. It need not be unique.</param>
-    public TestLog(string name)
+    public KeptLog(string name)
     {
         Name = name;
         TestScope.Add(this);
