@@ -93,7 +93,7 @@ public sealed class FramingTests
 
         Assert.InRange(packetsOfData, 16, 36); // The data alone needs 16 packets; after all broadcasts it would need more than 60.
         Assert.Equal(Enumerable.Range(0, 10), messages.Select(NumberedMessages.NumberOf));
-        Assert.Equal(sent, broadcasts);
+        Assert.Equal(sent, broadcasts, static (one, other) => one.AsSpan().SequenceEqual(other));
     }
 
     [Fact]

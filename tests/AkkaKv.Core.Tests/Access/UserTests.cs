@@ -120,9 +120,15 @@ public sealed class UserTests
         var key = new string('a', 60_000);
         var data = Encoding.Latin1.GetBytes("GET" + key);
         var get = OperationTable.All.Single(operation => operation.Name == "get");
-        var clock = Environment.TickCount64;
-        Assert.NotNull(user.Authorize(get, new RequestArguments(data, [new(0, 3), new(3, key.Length)])));
-        Assert.InRange(Environment.TickCount64 - clock, 0, 1_000);
+
+        // A pause of the machine lengthens one measurement, whereas an unbounded match lengthens all of them.
+        var durations = Enumerable.Range(0, 3).Select(_ =>
+        {
+            var clock = Environment.TickCount64;
+            Assert.NotNull(user.Authorize(get, new RequestArguments(data, [new(0, 3), new(3, key.Length)])));
+            return Environment.TickCount64 - clock;
+        });
+        Assert.InRange(durations.Min(), 0, 1_000);
     }
 
     [Fact]
