@@ -221,6 +221,12 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>Whether the server sends its clients away because it is about to stop (rule R33).</summary>
         public bool IsDraining { get; init; }
+
+        /// <summary>
+        /// Whether the replica has applied the barrier of this epoch, and no entry has raised the feature level (rule R22). An initial
+        /// level in <see cref="Levels"/> does not show that, because a restarted replica has it until it replays its log.
+        /// </summary>
+        public bool AwaitsFirstLevel { get; init; }
     }
 
     /// <summary>

@@ -64,6 +64,9 @@ internal class ProtocolRules
     /// <summary>R24: a starting replica asks the leader where its replay ends. An announced commit index may be outdated.</summary>
     public virtual bool ConfirmsEndOfReplay => true;
 
+    /// <summary>R22: a replica serves only once its store has a feature level, if its build supports one above the initial level.</summary>
+    public virtual bool HasFirstLevel(FeatureLevels levels) => levels.Agreed > FeatureLevel.Initial || levels.Known == FeatureLevel.Initial;
+
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
 
@@ -157,6 +160,12 @@ internal class ProtocolRules
     public virtual bool AcceptsSnapshot(bool lacksRoster) => !lacksRoster;
 
     // Leader rules.
+
+    /// <summary>R22: only the first feature level is raised without a silent server, because the store serves nobody until then.</summary>
+    public virtual bool RaisesLevelWithoutAll(bool isFirstLevel) => isFirstLevel;
+
+    /// <summary>R22: only the first command of an entry is certain to be executed (R18), and nobody would repeat this one.</summary>
+    public virtual bool BeginsEntryWithRaiseLevel => true;
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>
     public virtual bool IsBetter(Message.Promised candidate, Message.Promised best) => !best.Last.IsAtLeast(candidate.Last);

@@ -278,7 +278,7 @@ internal sealed class Replica : IReplicaView
         : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.ServiceClock.IsPaused ? Eligibility.Healthy
         : Eligibility.Eligible;
 
-    private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
+    private bool MayReadLocally => _applier.HasFirstLevel && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled;
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
     private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeWork;
@@ -572,7 +572,7 @@ internal sealed class Replica : IReplicaView
         var sinceAck = _rules.SinceAck(_clock.Now, _leader.LastAck);
         var timestamp = Math.Max(_log.LastTimestamp, State.Timestamp);
         var (epoch, registry) = (_acceptor.Promised, _follower.NewestRegistry());
-        ToLeader(new Message.Promised(epoch, _acceptor.Storage, _log.Last, timestamp, sinceAck, registry, _time.Reading, Levels));
+        ToLeader(new Message.Promised(epoch, _acceptor.Storage, _log.Last, timestamp, sinceAck, registry, _time.Reading, _applier.Levels));
     }
 
     /// <summary>R29: a replica with a stalled disk abstains, because a takeover could not use its promise.</summary>
@@ -668,17 +668,18 @@ internal sealed class Replica : IReplicaView
         _round = heartbeat.Checksums;
         CompareChecksums(now);
         AdvanceCommit();
-        if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled)
-            _leases.Accept(heartbeat.Grant, now);
+        if (_settings.Reads == ReadMode.Lease && MayReadLocally) _leases.Accept(heartbeat.Grant, now);
         var isDiskFull = DiskRoom <= DiskRoom.Short;
         ToLeader(new Message.HeartbeatAcknowledged(
-            heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
+            heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall,
+            _applier.Levels)
         {
             Checksum = _divergence.Report(heartbeat.Checksums),
             CommandMemoryBytesMax = _memory.CommandBytesMax(State),
             Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
             Primary = _leader.LastPrimary,
             IsDraining = IsDraining,
+            AwaitsFirstLevel = _applier.AwaitsFirstLevel(heartbeat.Epoch),
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
         if (_memory.Report(_acceptor.Promised, State, now) is { } memory) ToLeader(memory);

@@ -42,7 +42,6 @@ internal sealed class GatewayContext
         Clients = new ClientRegistry(settings.Time);
         ClientMemory = new ClientMemory(settings, Clients);
         UsersMonitor = new UsersMonitor(view, keyValue, settings);
-        FirstLevel = new FirstLevelWait(view, settings);
         Denials = new DenialLog(new TableCharge(ClientMemory), Statistics);
         SlowLog = new SlowLog(new TableCharge(ClientMemory));
         Latency = new LatencyLog();
@@ -94,8 +93,6 @@ internal sealed class GatewayContext
     public ClientMemory ClientMemory { get; }
 
     public UsersMonitor UsersMonitor { get; }
-
-    public FirstLevelWait FirstLevel { get; }
 
     public DenialLog Denials { get; }
 

@@ -34,6 +34,7 @@ public sealed class ScenarioTests
         ["22 duplicate heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
         ["learners confirm read indexes"] =
             (MembershipScenarios.ReadAtLeaderWithReadReplicas, ChangingPlan(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
+        ["learners confirm leases"] = (MembershipScenarios.ReadAtLeaderWithReadReplicas, ChangingPlan(3), "I6"),
         ["a takeover counts by the leader's own roster"] = (MembershipScenarios.TakeoverWithStaleRoster, ChangingPlan(3), "I15"),
         ["leaving voters get leases in the joint epoch"] = (MembershipScenarios.TakeoverAfterTheJointEpoch, ChangingPlan(3), "I6"),
         ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStorageAfterAJoin, ChangingPlan(1), "M9"),
@@ -54,6 +55,11 @@ public sealed class ScenarioTests
         ["a store yields to an old roster"] = (BootstrapScenarios.RemovedWhileAMemberWasDown, GuardedPlan, "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
+        ["a new store serves before its first level"] = (FeatureLevelScenarios.ServerDiesAfterTheBootstrap, ChangingPlan(3), "R22: r"),
+        ["the first level needs all servers"] = (FeatureLevelScenarios.ServerDiesAfterTheBootstrap, ChangingPlan(3), "R22: a majority"),
+        ["every level needs only a majority"] = (FeatureLevelScenarios.UpgradeWhileAServerIsDown, CurrentPlan, "R22: the level"),
+        ["a replica that has not replayed its log awaits the first level"] =
+            (FeatureLevelScenarios.UpgradeWhileAServerIsDown, CurrentPlan, "R22: the level"),
         ["a replay ends at the first commit index"] = (DiskScenarios.LateCommitAfterARollback, Plan.ForScenario(3), "R24: the messages"),
         ["a stalled transfer never ends"] =
             (static driver => DiskScenarios.TransferIsCutOff(driver, receiverDies: true), Plan.ForScenario(3), "R19: server 1"),
@@ -79,9 +85,9 @@ public sealed class ScenarioTests
             Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
             "I5: r1 and the visible log disagree: they differ in their removal history"),
         ["replicas do not report the primary"] =
-            (PrimaryScenarios.LeaderMovesAndPrimaryDies, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a change"),
+            (PrimaryScenarios.LeaderMovesAndPrimaryDies, CurrentPlan, "R33: after a change"),
         ["a paused leader replaces the primary"] =
-            (PrimaryScenarios.AllServersPause, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a pause"),
+            (PrimaryScenarios.AllServersPause, CurrentPlan, "R33: after a pause"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -90,6 +96,8 @@ public sealed class ScenarioTests
 
     /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
     private static Plan Figure8Plan => Plan.ForScenario(5) with { MessageBytes = 1 };
+
+    private static Plan CurrentPlan => Plan.ForScenario(3) with { IsCurrentLevel = true };
 
     private static Plan GuardedPlan => ChangingPlan(1) with { Bootstrap = BootstrapMode.Automatic };
 
@@ -193,6 +201,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [InlineData("learners confirm read indexes")]
+    [InlineData("learners confirm leases")]
     [InlineData("a takeover counts by the leader's own roster")]
     [InlineData("leaving voters get leases in the joint epoch")]
     [InlineData("a joining server may bootstrap")]
@@ -253,6 +262,17 @@ public sealed class ScenarioTests
     public void Emptied_read_replica_yields_to_a_member_without_a_majority() =>
         AssertCaught("a second store never yields", BootstrapScenarios.ReadReplicaAfterAPowerFailure, GuardedPlan, "R15: a second");
 
+    [Theory]
+    [InlineData("a new store serves before its first level")]
+    [InlineData("the first level needs all servers")]
+    [InlineData("every level needs only a majority")]
+    [InlineData("a replica that has not replayed its log awaits the first level")]
+    public void Broken_rule_for_the_first_feature_level_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Store_with_data_at_the_initial_level_is_upgraded_by_a_majority() =>
+        Run(Mutant.None, FeatureLevelScenarios.UpgradeFromTheInitialLevel, Plan.ForScenario(3));
+
     [Fact]
     public void Standby_that_gets_no_votes_is_caught() => AssertCaught(StandbyMutants.NoVotes);
 
@@ -292,7 +312,7 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Full_disks_recover_from_data_that_is_larger_than_its_log() =>
-        Run(Mutant.None, DiskScenarios.DataOutgrowsItsLog, Plan.ForScenario(3) with { IsCurrentLevel = true });
+        Run(Mutant.None, DiskScenarios.DataOutgrowsItsLog, CurrentPlan);
 
     [Fact]
     public void Reserve_that_allocates_no_space_is_caught()

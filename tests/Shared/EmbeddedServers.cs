@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Hosting;
-using AkkaKv.Core;
 using AkkaKv.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -113,16 +112,13 @@ internal class EmbeddedServers : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>Starts single-server stores with the numbers from 0, and waits until each could become a shard.</summary>
+    /// <summary>Starts single-server stores with the numbers from 0, and waits until each is ready.</summary>
     public Task StartStoresAsync(int count, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null) =>
         Task.WhenAll(Enumerable.Range(0, count).Select(async number =>
         {
             var options = OptionsFor(DirectoryOf(number));
             await StartAsync(configure?.Invoke(number, options) ?? options, number);
-
-            // The listing and the newer commands follow the entry that makes the server ready.
-            await Wait.UntilAsync(async () =>
-                this[number].View.State.Level == FeatureLevel.Current && await ReadListingAsync(number) is not null);
+            await Wait.UntilAsync(() => this[number].View.Status.Ready);
         }));
 
     /// <summary>Joins the first stores into one deployment. Their numbers become the ids of their shards.</summary>

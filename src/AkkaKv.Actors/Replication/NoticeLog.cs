@@ -182,7 +182,7 @@ internal static class NoticeLog
         Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized storage of server {roster.IdOf(n.Replica)}",
         Notice.HolderReadmitted n => $"Server {roster.IdOf(n.Replica)} may hold a read lease again",
         Notice.SnapshotOrdered n => $"Server {roster.IdOf(n.Replica)} needs a snapshot; server {roster.IdOf(n.Source)} sends it",
-        Notice.LevelRaised n => $"Feature level {n.Level} is now active: all servers support it",
+        Notice.LevelRaised n => $"Feature level {n.Level} is now active: all responding servers support it",
         Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
         Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
         _ => notice.ToString(),

@@ -6,7 +6,8 @@ namespace AkkaKv.Actors;
 
 /// <summary>
 /// Encodes heartbeats and their acknowledgements. Each has three extensions, which older builds skip and do not send: the memory limit and
-/// the checksums (rules R27, R25), the health of the replicas (rule R29), and the primary (rule R33).
+/// the checksums (rules R27, R25), the health of the replicas (rule R29), and the primary (rule R33). An acknowledgement has a
+/// fourth, for the first feature level (rule R22).
 /// </summary>
 internal static class HeartbeatCodec
 {
@@ -33,7 +34,7 @@ internal static class HeartbeatCodec
         writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
             .Int32(m.Levels.Known).Int32(m.Levels.Agreed).Int64(m.CommandMemoryBytesMax);
         ChecksumCodec.Write(writer, m.Checksum).Int64(m.Health.DiskWait.Ticks).Int32((int)m.Health.Contacts.Bits);
-        return WritePrimary(writer, m.Primary).Bool(m.IsDraining);
+        return WritePrimary(writer, m.Primary).Bool(m.IsDraining).Bool(m.AwaitsFirstLevel);
     }
 
     public static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -76,7 +77,8 @@ internal static class HeartbeatCodec
             Checksum = ChecksumCodec.ReadReport(ref reader),
             Health = reader.IsAtEnd ? default : new ReplicaHealth(reader.Duration(), new ReplicaSet((uint)reader.Int32())),
         };
-        return reader.IsAtEnd ? acknowledged : acknowledged with { Primary = ReadPrimary(ref reader), IsDraining = reader.Bool() };
+        acknowledged = reader.IsAtEnd ? acknowledged : acknowledged with { Primary = ReadPrimary(ref reader), IsDraining = reader.Bool() };
+        return reader.IsAtEnd ? acknowledged : acknowledged with { AwaitsFirstLevel = reader.Bool() };
     }
 
     private static WireWriter WritePrimary(WireWriter writer, PrimaryChoice? primary) =>

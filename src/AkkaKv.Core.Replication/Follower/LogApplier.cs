@@ -47,6 +47,14 @@ internal sealed class LogApplier(
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
 
+    public FeatureLevels Levels => new(settings.Operations.Level, State.Level);
+
+    /// <inheritdoc cref="ProtocolRules.HasFirstLevel"/>
+    public bool HasFirstLevel => rules.HasFirstLevel(Levels);
+
+    /// <inheritdoc cref="Message.HeartbeatAcknowledged.AwaitsFirstLevel"/>
+    public bool AwaitsFirstLevel(Epoch epoch) => State.Level == FeatureLevel.Initial && State.Applied.Epoch == epoch;
+
     /// <summary>Replaces the state with a new or a loaded one.</summary>
     public void Replace(KeyValueState next)
     {

@@ -64,10 +64,11 @@ internal sealed class EntryBatcher(
     public void OnLevelAgreed(int level) =>
         (AgreedLevel, _requests.Level) = (Math.Max(AgreedLevel, level), Math.Max(_requests.Level, level));
 
-    /// <summary>R22: logs a higher feature level once all servers support it. Its commands are accepted after that entry.</summary>
+    /// <summary>R22: logs a higher feature level once the servers support it. Its commands are accepted after that entry.</summary>
     public void RaiseLevel(Instant now)
     {
-        var level = replicas.SupportedLevel(now);
+        var isFirstLevel = _requests.Level == FeatureLevel.Initial && replicas.Own.AwaitsFirstLevel;
+        var level = replicas.SupportedLevel(isFirstLevel, now);
         if (level <= _requests.Level) return;
         var writer = new OperationWriter();
         Operations.Server.RaiseLevel.Write(writer, level);

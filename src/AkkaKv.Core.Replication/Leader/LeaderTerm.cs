@@ -251,6 +251,7 @@ internal sealed class LeaderTerm
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
         _clockVotes.OnVote(from, acknowledged.Clock);
         progress.Level = acknowledged.Levels.Known;
+        progress.AwaitsFirstLevel = acknowledged.AwaitsFirstLevel;
         progress.CommandMemoryBytesMax = acknowledged.CommandMemoryBytesMax;
         _health.OnReport(from, acknowledged.Health);
         progress.IsDraining = acknowledged.IsDraining;

@@ -46,6 +46,9 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The feature level that the replica's build supports (R22); 0 until it is reported.</summary>
     public int Level { get; set; }
 
+    /// <inheritdoc cref="Message.HeartbeatAcknowledged.AwaitsFirstLevel"/>
+    public bool AwaitsFirstLevel { get; set; }
+
     public Message.MemoryMeasured? Memory { get; set; }
 
     /// <summary>The replica's memory limit for one command (rule R27); 0 until it has reported one.</summary>

@@ -122,8 +122,20 @@ internal sealed class ProgressTracker
         return -Roster.Quorum.Reached(negated) is var ticks and not long.MaxValue ? new TimeSpan(ticks) : TimeSpan.Zero;
     }
 
-    /// <summary>R22: returns the highest feature level that all servers support; 0 while one is not responding.</summary>
-    public int SupportedLevel(Instant now) => All.Min(progress => progress.HasPromised && IsAlive(progress, now) ? progress.Level : 0);
+    /// <summary>
+    /// R22: returns the highest feature level that all servers support; 0 while one is not responding. For the first level a majority is
+    /// enough, once the other servers have had time to respond.
+    /// </summary>
+    public int SupportedLevel(bool isFirstLevel, Instant now)
+    {
+        var responding = Responding(now);
+        var isMajorityEnough = _rules.RaisesLevelWithoutAll(isFirstLevel) && _startedAt + _settings.LeaderSilence <= now;
+        if (isMajorityEnough ? !Roster.Quorum.IsMetBy(responding) : responding.Count < All.Length) return 0;
+
+        var level = int.MaxValue;
+        foreach (var member in responding) level = Math.Min(level, this[member].Level);
+        return level;
+    }
 
     /// <summary>Records that a replica's storage is uninitialized. Returns false if the report cannot be trusted yet.</summary>
     public bool TryMarkUninitialized(Progress progress, StoreId storage)

@@ -66,7 +66,7 @@ public sealed record ReplicaStatus
 
     /// <summary>
     /// True if reads and writes are served: the replica is in recent contact with a leader that has a majority and commits, and has caught
-    /// up with it.
+    /// up with it. A new store is ready once it has its feature level.
     /// </summary>
     public required bool Ready { get; init; }
 
@@ -144,6 +144,9 @@ public sealed record ReplicaStatus
 
     /// <summary>True if the replica follows a leader that has a majority and commits, whether or not it has caught up with it.</summary>
     internal bool HasServingLeader { get; init; }
+
+    /// <inheritdoc cref="Message.HeartbeatAcknowledged.AwaitsFirstLevel"/>
+    internal bool AwaitsFirstLevel { get; init; }
 
     /// <inheritdoc cref="ElectionContacts.Searching"/>
     internal ReplicaSet SearchingPeers { get; init; }

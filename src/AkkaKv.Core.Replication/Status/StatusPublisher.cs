@@ -68,7 +68,7 @@ internal sealed class StatusPublisher(
             LeaseValid = leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
                 && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded
-                && !applier.AreReadsStalled,
+                && !applier.AreReadsStalled && applier.HasFirstLevel,
             HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
             WaitsForEviction = clients.Admission.WaitsForEviction,
             Divergence = divergence.Repair.Divergence,
@@ -79,6 +79,7 @@ internal sealed class StatusPublisher(
             Stage = guard.Stage,
             HasDiscardedData = guard.HasDiscardedData,
             HasServingLeader = leader.IsServing && leader.IsBarrierCommitted,
+            AwaitsFirstLevel = applier.AwaitsFirstLevel(acceptor.Promised),
             SearchingPeers = election.Searching,
             EmptyPeers = election.Empty,
             LeadingPeers = election.Leading,

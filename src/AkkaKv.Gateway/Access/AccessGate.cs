@@ -26,12 +26,12 @@ internal sealed class AccessGate(
     /// <summary>True if the next input is the rest of a pipeline that is being refused, and need not wait for another read.</summary>
     private bool _refusesMoreInput;
 
+    /// <summary>True if the users are current, and the client's has been looked up in this time slice.</summary>
+    private bool _isOpen;
+
     private bool _isReadBrief;
     private ReplyStatus _readStatus;
     private Continuation? _afterRead;
-
-    /// <summary>True if the users are current, and the client's has been looked up in this time slice.</summary>
-    public bool IsOpen { get; private set; }
 
     /// <summary>The error for the command that <see cref="Delay"/> has last let pass; null if it may be executed.</summary>
     public string? Error { get; private set; }
@@ -47,17 +47,17 @@ internal sealed class AccessGate(
     /// <summary>Notes that the client has waited, perhaps for its own change of users, which the rest of its pipeline must see.</summary>
     public void OnTimeSlice()
     {
-        IsOpen = false;
+        _isOpen = false;
         call.ForgetReadIndex();
         if (loop.Now - _knownAt > ValidityMilliseconds || (_known == UsersState.Current && view.State.AreUsersChanging))
             _known = UsersState.Unconfirmed;
     }
 
     /// <summary>Returns the step that must precede a command; null if the command proceeds, or gets its <see cref="Error"/>.</summary>
-    public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments) => IsOpen ? null : Check(command, arguments);
+    public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments) => _isOpen ? null : Check(command, arguments);
 
     /// <summary>Includes the commands that are certain to be refused: any without a login, and EXEC after an error.</summary>
-    public bool IsDiagnostic(CommandSpec command) => client.IsSentinel || DiagnosticCommands.Contains(command) || client.User is null
+    private bool IsDiagnostic(CommandSpec command) => client.IsSentinel || DiagnosticCommands.Contains(command) || client.User is null
         || (command == CommandTable.Exec && client.Transaction is { IsAborted: true });
 
     private ProcessorStep? Check(CommandSpec command, RequestArguments arguments)
@@ -82,7 +82,7 @@ internal sealed class AccessGate(
         {
             case AccessStep.Run:
                 _known = UsersState.Current;
-                IsOpen = true;
+                _isOpen = true;
                 return null;
             case AccessStep.RunProvisionally:
                 client.Authentication.MarkProvisional();

@@ -26,6 +26,8 @@ internal static class Readiness
             return AsClause(condition);
         if (status.Mode == StoreMode.Blank)
             return "this server has no data, and waits for its leader to copy it. If that lasts, see `akkakv status`";
+        if (status.AwaitsFirstLevel)
+            return "the store is new, and its leader is about to set the feature level. If that lasts, upgrade the leader's server";
         return Diagnosis.Of(status, stall, roster.IdOf).FirstOrDefault(problem => problem.Server == roster.IdOf(status.Id)) is { } own
             ? $"{own.Cause}. {own.Advice.TrimEnd('.')}"
             : "this server is catching up, or is stopping";

@@ -9,12 +9,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// Delays one client's commands, whatever their route, until the users and the feature level are current, earlier invalidations and
-/// messages are delivered, and CLIENT PAUSE has ended. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// Delays one client's commands, whatever their route, until the users are current, earlier invalidations and messages are delivered,
+/// and CLIENT PAUSE has ended. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
 internal sealed class CommandGates(
     CommandContext context, WriteExecutor writes, ProcessorWaits waits, AccessGate access, PushWriter pushes, ClientRegistry clients,
-    ClientMemory clientMemory, ShardChannelMonitor shardChannels, TrackedKeys trackedKeys, FirstLevelWait firstLevel)
+    ClientMemory clientMemory, ShardChannelMonitor shardChannels, TrackedKeys trackedKeys)
 {
     private readonly ClientState _client = context.Client;
     private readonly InvalidationBarrier _invalidations = new(trackedKeys, context.Client.Connection, context.Timer);
@@ -35,11 +35,6 @@ internal sealed class CommandGates(
     {
         if (access.Delay(command, arguments) is { } step)
             return step;
-        if (access.IsOpen && firstLevel.IsPending() && !access.IsDiagnostic(command)
-            && waits.Delay(new CommandWait(WaitReason.Level, Deadline.Never)) is { } wait)
-        {
-            return wait;
-        }
 
         if ((_client.Tracker is not null || command == CommandTable.Tracking) && _invalidations.IsRaised && writes.IsEmpty
             && !_client.Blocking.IsBlocked)

@@ -74,8 +74,7 @@ internal sealed class CommandProcessor : IDisposable
         _definitions = gateway.Definitions;
         _context = new CommandContext(gateway, client, loop);
         Requests = new RequestCursor(
-            gateway.View, gateway.Limits, gateway.Topology, gateway.ClientMemory, gateway.UsersMonitor, gateway.FirstLevel, client,
-            _context.Reservation);
+            gateway.View, gateway.Limits, gateway.Topology, gateway.ClientMemory, gateway.UsersMonitor, client, _context.Reservation);
         Call = new ReplicaCall(_context, gateway.KeyValue, gateway.ClientMemory, gateway.TrackedKeys);
         Pushes = new PushWriter(gateway.Channels, client);
         Recorder = new CommandRecorder(
@@ -95,8 +94,7 @@ internal sealed class CommandProcessor : IDisposable
         _access = new AccessGate(gateway.View, gateway.UsersMonitor, client, loop, Requests, Waits, Call, _current);
         _validator = new CommandValidator(_context, gateway.Topology, gateway.Denials);
         Gates = new CommandGates(
-            _context, _writes, Waits, _access, Pushes, gateway.Clients, gateway.ClientMemory, gateway.ShardChannels, gateway.TrackedKeys,
-            gateway.FirstLevel);
+            _context, _writes, Waits, _access, Pushes, gateway.Clients, gateway.ClientMemory, gateway.ShardChannels, gateway.TrackedKeys);
     }
 
     public ClientState Client { get; }

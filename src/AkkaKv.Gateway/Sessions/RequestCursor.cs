@@ -19,7 +19,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// </summary>
 internal sealed class RequestCursor(
     IReplicaView view, RequestLimits limits, ServerTopology topology, ClientMemory clientMemory, UsersMonitor usersMonitor,
-    FirstLevelWait firstLevel, ClientState client, MemoryReservation reservation) : IDisposable
+    ClientState client, MemoryReservation reservation) : IDisposable
 {
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
@@ -184,8 +184,7 @@ internal sealed class RequestCursor(
     private void ChooseLimits(bool isAuthenticated)
     {
         var settings = isAuthenticated ? limits.Current : null;
-        var areLimitsKnown =
-            settings is null || ReferenceEquals(settings, limits.Newest) || (usersMonitor.HasCaughtUp && !firstLevel.IsPending());
+        var areLimitsKnown = settings is null || ReferenceEquals(settings, limits.Newest) || usersMonitor.HasCaughtUp;
         _unknownLevelError = areLimitsKnown ? null : StatusErrors.For(ReplyStatus.Loading, view);
         if (_unknownLevelError is not null)
             settings = limits.Newest;

@@ -41,9 +41,6 @@ internal enum WaitReason : byte
     /// <summary>The command waits for a reservation of the memory for clients.</summary>
     Memory,
 
-    /// <summary>The store is new, and its feature level is about to be raised.</summary>
-    Level,
-
     /// <summary>The read needs values that are only on disk.</summary>
     Values,
 }

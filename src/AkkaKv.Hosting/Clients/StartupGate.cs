@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using AkkaKv.Actors;
-using AkkaKv.Core;
 
 namespace AkkaKv.Hosting;
 
@@ -17,9 +16,6 @@ internal sealed record StoreActors(IActorRef Replica, IActorRef Gateway, ShardLi
 internal sealed class StartupGate(ReplicaView view, TimeSpan timeout)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
-
-    /// <summary>A new store is ready before it has a feature level, and refuses long values until then. That needs all servers.</summary>
-    private static readonly TimeSpan FirstLevelTimeout = TimeSpan.FromSeconds(3);
 
     private volatile CancellationTokenSource _stopping = new();
     private volatile Action? _start;
@@ -65,21 +61,16 @@ internal sealed class StartupGate(ReplicaView view, TimeSpan timeout)
     public async ValueTask<StoreActors> EnterAsync(CancellationToken cancellation)
     {
         var started = _isOpen ? 0 : Stopwatch.GetTimestamp();
-        long? readyAt = null;
         while (!_isOpen && !_stopping.IsCancellationRequested && Stopwatch.GetElapsedTime(started) < timeout)
         {
             if (_actors is null)
                 _start?.Invoke();
-            readyAt = _actors is not null && view.Status.Ready ? readyAt ?? Stopwatch.GetTimestamp() : null;
-            if (readyAt is { } since && (view.State.Level != FeatureLevel.Initial || Stopwatch.GetElapsedTime(since) > FirstLevelTimeout))
+            if (_actors is not null && view.Status.Ready)
                 _isOpen = true;
             else
                 await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
 
-        // The timeout may be the shorter one, and later calls must not wait for the level again.
-        if (readyAt is not null && !_stopping.IsCancellationRequested)
-            _isOpen = true;
         return _actors ?? throw KeyValueStoreException.FromError("LOADING the actor system is not running; the command was not executed");
     }
 }

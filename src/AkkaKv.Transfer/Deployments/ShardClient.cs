@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
@@ -19,8 +18,8 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
     private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A healthy store needs less than this to change its leader, or to raise its first feature level.</summary>
-    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>A healthy store needs less than this to change its leader.</summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -52,13 +51,14 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
         return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
     }
 
-    /// <summary>Like <see cref="Read"/>, but gives the store time to change its leader, or to raise its first level (R22).</summary>
-    public ShardReport ReadSettled()
+    /// <summary>Like <see cref="Read"/>, but gives the store time to change its leader.</summary>
+    /// <param name="timeout">Null for the time that a healthy store needs.</param>
+    public ShardReport ReadAfterFailover(TimeSpan? timeout = null)
     {
         // The bound is a time, because each frozen server adds seconds to a read.
         var report = Read();
         var started = Stopwatch.GetTimestamp();
-        while (report is not { IsReady: true, Level: > FeatureLevel.Initial } && Stopwatch.GetElapsedTime(started) < SettleTimeout)
+        while (report is not { IsReady: true, Listing: not null } && Stopwatch.GetElapsedTime(started) < (timeout ?? FailoverTimeout))
         {
             Thread.Sleep(PollInterval);
             report = Read();
@@ -71,7 +71,7 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <exception cref="IOException">No server is ready. The message has the cluster's condition.</exception>
     public ShardReport ReadReady()
     {
-        var report = ReadSettled();
+        var report = ReadAfterFailover();
         return report.IsReady ? report : throw new IOException($"{Server} is not ready: {report.NotReadyReason}.");
     }
 

@@ -9,6 +9,7 @@ namespace AkkaKv.Actors.Tests.Wire;
 public sealed class HeartbeatCodecTests
 {
     /// <summary>The least length of the first extension: the memory limit, and the flag that no checksum follows.</summary>
+    private const int FirstLevelBytes = 1;
     private const int ChecksumBytesMin = sizeof(long) + 1;
 
     private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
@@ -33,22 +34,24 @@ public sealed class HeartbeatCodecTests
     [InlineData(Divergence.None)]
     [InlineData(Divergence.Detected)]
     [InlineData(Divergence.Repairing)]
-    public void Acknowledgement_carries_checksum_health_and_primary(Divergence divergence)
+    public void Acknowledgement_carries_checksum_health_primary_and_first_level(Divergence divergence)
     {
         var plain = (Message.HeartbeatAcknowledged)SampleMessages.Of(typeof(Message.HeartbeatAcknowledged));
         var isHealthy = divergence == Divergence.None;
         var report = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy);
         var extended = plain with { Checksum = report, CommandMemoryBytesMax = 1 << 30 };
         var withHealth = extended with { Health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005)) };
+        var withPrimary = withHealth with { Primary = Primary, IsDraining = isHealthy };
 
-        AssertExtends(plain, extended, withHealth, withHealth with { Primary = Primary, IsDraining = isHealthy });
+        AssertExtends(plain, extended, withHealth, withPrimary, withPrimary with { AwaitsFirstLevel = !isHealthy });
     }
 
     /// <summary>Returns the least length of the fields that older builds omit from a message.</summary>
     internal static int OptionalBytes(Message message) =>
-        HealthBytes(message) is > 0 and var health ? ChecksumBytesMin + health + PrimaryBytesMin(message) : 0;
+        HealthBytes(message) is > 0 and var health ? ChecksumBytesMin + health + LastBytesMin(message) : 0;
 
-    private static int PrimaryBytesMin(Message message) => message is Message.Heartbeat ? 1 : 2;
+    /// <summary>Returns the least length of the fields after the health.</summary>
+    private static int LastBytesMin(Message message) => message is Message.Heartbeat ? 1 : 2 + FirstLevelBytes;
 
     private static int HealthBytes(Message message) => message switch
     {
@@ -57,15 +60,17 @@ public sealed class HeartbeatCodecTests
         _ => 0,
     };
 
-    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth, Message withPrimary)
+    private static void AssertExtends(
+        Message plain, Message withChecksums, Message withHealth, Message withPrimary, Message? withFirstLevel = null)
     {
-        var bytes = Encode(withPrimary);
+        var bytes = Encode(withFirstLevel ?? withPrimary);
         var ends = new Dictionary<int, Message>
         {
             [Encode(plain).Length - OptionalBytes(plain)] = plain,
-            [Encode(withHealth).Length - PrimaryBytesMin(plain) - HealthBytes(plain)] = withChecksums,
-            [Encode(withHealth).Length - PrimaryBytesMin(plain)] = withHealth,
-            [bytes.Length] = withPrimary,
+            [Encode(withHealth).Length - LastBytesMin(plain) - HealthBytes(plain)] = withChecksums,
+            [Encode(withHealth).Length - LastBytesMin(plain)] = withHealth,
+            [bytes.Length - (withFirstLevel is null ? 0 : FirstLevelBytes)] = withPrimary,
+            [bytes.Length] = withFirstLevel ?? withPrimary,
         };
 
         for (var length = 0; length <= bytes.Length; length++)

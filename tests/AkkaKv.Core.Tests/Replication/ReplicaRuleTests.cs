@@ -308,7 +308,14 @@ public sealed partial class ReplicaRuleTests
         }
     }
 
-    private static ReplicationSettings Settings() => new() { Self = new ReplicaId(2), Roster = Roster.Configured(3), Configuration = 42 };
+    /// <summary>The logs of these tests raise no feature level, so the replica must not wait for one.</summary>
+    private static ReplicationSettings Settings() => new()
+    {
+        Self = new ReplicaId(2),
+        Roster = Roster.Configured(3),
+        Configuration = 42,
+        Operations = TestCluster.SoftwareAt(FeatureLevel.Initial),
+    };
 
     private Replica Recover(
         IReadOnlyList<Entry> entries,

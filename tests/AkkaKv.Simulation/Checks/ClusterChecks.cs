@@ -126,6 +126,14 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         }
 
         CheckLeaseHolder(server);
+        if (replica.State.Level == FeatureLevel.Initial && (replica.Status.Ready || replica.HoldsLease)) CheckServes(server, replica.State);
+    }
+
+    /// <summary>Checks R22 for a state that a server serves: only the first release serves without a feature level.</summary>
+    public static void CheckServes(SimulatedServer server, KeyValueState state)
+    {
+        if (state.Level == FeatureLevel.Initial && server.Software.Level > FeatureLevel.Initial)
+            throw new SafetyViolationException($"R22: {server.Id} serves before the first feature level");
     }
 
     /// <summary>

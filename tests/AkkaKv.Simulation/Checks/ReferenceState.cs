@@ -1,9 +1,11 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Checks;
@@ -42,9 +44,9 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
             Feed = new ChangeFeed { Subscribers = Published },
         };
         _timestamp = entry.Timestamp;
-        if (entry.Kind == EntryKind.Requests) RequireNoLaterLargeCommand(entry.Payload.Span);
         State.MarkPending(entry);
         State.Apply(entry, this);
+        if (entry.Kind == EntryKind.Requests) CheckRequests(entry.Payload.Span);
         foreach (var (key, history) in _history)
         {
             var register = Register.Of(key);
@@ -108,12 +110,19 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
         };
     }
 
-    private void RequireNoLaterLargeCommand(ReadOnlySpan<byte> payload)
+    /// <summary>Checks the requests of the entry that has just been applied.</summary>
+    private void CheckRequests(ReadOnlySpan<byte> payload)
     {
         for (var isFirst = true; RequestCodec.TryRead(ref payload, out var request); isFirst = false)
         {
-            if (!isFirst && _reader.BeginsLarge(request.Commands))
+            var commands = request.Commands;
+            if (!isFirst && _reader.BeginsLarge(commands))
                 throw new SafetyViolationException("R38: a large command does not begin its entry");
+            if (_reader.FirstOf(commands) is RaiseLevel && _reader.TryRead(ref commands, out var raise)
+                && RespNumber.TryParse(raise.Arguments[1], out var level) && State!.Level < level)
+            {
+                throw new SafetyViolationException($"R22: the command that raises the level to {level} is skipped");
+            }
         }
     }
 

@@ -28,6 +28,7 @@ internal static class MutantCatalog
         .. StandbyMutants.All,
         .. RosterMutants.All,
         .. BootstrapMutants.All,
+        .. FeatureLevelMutants.All,
         .. ModuleMutants.All,
         .. SearchMutants.All,
         WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
@@ -212,7 +213,7 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
-            FirstSeed = 4,
+            FirstSeed = 11,
         },
         new("a replay ends at the first commit index") { Rules = static (_, _) => new MutantRules { TrustsFirstCommit = true } },
         new("commands before a large one are resubmitted with it", "R27")
@@ -224,6 +225,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { BatchesLargeCommands = true },
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Scripters = 3 },
+            FirstSeed = 13,
         },
         new("the commit of an upload marks no keys", "stale read")
         {
@@ -234,7 +236,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { KeepsAbandonedUploads = true },
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
-            FirstSeed = 48,
+            FirstSeed = 47,
         },
         new("snapshots do not store uploads", DifferentState)
         {

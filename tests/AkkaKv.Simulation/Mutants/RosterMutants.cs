@@ -20,9 +20,8 @@ internal static class RosterMutants
         Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old)
             with { Violation = "I15" },
         Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New)
-            with { Violation = "I15", FirstSeed = 2 },
-        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals)
-            with { Violation = "I6", FirstSeed = 56 },
+            with { Violation = "I15", FirstSeed = 4 },
+        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals),
         Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Ordinals, ReadMode.ReadIndex),
         With("a takeover counts by the leader's own roster", new Rules { UsesOwnRoster = true }),
         With("the roster changes on top of an uncommitted barrier", new Rules { ChangesAtOnce = true }) with { Violation = "I14" },

@@ -19,14 +19,14 @@ internal static class SearchMutants
         {
             Rules = static (_, _) => new MutantRules { ReadsIgnorePending = true },
         },
-        Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state), FirstSeed = 17 },
+        Of("an index misses a rollback") with { Indexes = static state => new MutantIndexes.MissesRollbacks(state), FirstSeed = 9 },
         Of("a saved index keeps a changed document") with
         {
             AdjustPlan = static plan => plan with { Searches = true },
             Indexes = static state => new MutantIndexes.MatchesByKey(state),
             FirstSeed = 3,
         },
-        Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 8 },
+        Of("a query finds expired keys") with { BeforeQuery = static index => ExpiryTimeOf(index) = 0, FirstSeed = 11 },
         Of("an index ignores the language of a document") with { BeforeQuery = ForgetForeignForms },
         Of("an index is published with a backlog") with
         {
@@ -35,7 +35,7 @@ internal static class SearchMutants
         Of("an index is published without a long document") with
         {
             Indexes = static state => new MutantIndexes.PublishesEarly(state, onlyAtLongDocument: true),
-            FirstSeed = 4,
+            FirstSeed = 11,
         },
         Of("a running query reads current documents", "R34: wrong content") with { BeforeQuery = ForgetSupersededDocuments },
         Of("a query takes __key for a field", "R34: wrong columns") with
@@ -54,7 +54,7 @@ internal static class SearchMutants
         Of("a query in the log pays for its server's hidden documents", Divergence) with
         {
             Indexes = static state => new MutantIndexes.SkipsPurge(state),
-            FirstSeed = 6,
+            FirstSeed = 11,
         },
         Of("a query misses the vectors written since its graph's version") with { MisreadGraph = IgnoreNewerVectors, FirstSeed = 21 },
         Of("a query misses the vectors that its graph has not reached") with

@@ -56,7 +56,12 @@ internal static class TieringScenarios
             driver.Kill(2);
             member.Tiering.FixedMode = mode;
             member.Start();
-            driver.Run(2_000);
+
+            // The leader gets the server's limits before that server can learn of the store's, and exit.
+            driver.Filter = static sent => sent.Message is Message.LimitMemory && sent.IsTo(2) ? Delivery.Lost : Delivery.Normal;
+            driver.Run(500);
+            driver.Filter = static _ => Delivery.Normal;
+            driver.Run(1_500);
         }
     }
 

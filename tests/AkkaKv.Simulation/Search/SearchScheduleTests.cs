@@ -1,3 +1,4 @@
+using AkkaKv.Core.Replication;
 using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 using Xunit.Abstractions;
@@ -21,6 +22,14 @@ public sealed class SearchScheduleTests(ITestOutputHelper output)
             AdjustPlan = static plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500, SmallHeapBytes = 700_000 },
         };
         Schedules.AssertAllPass(from: 1, count: 20, new ScheduleOptions { Mutant = smallHeap }, Count);
+
+        // A cache of those is always full, so it accepts hardly any document that it could evict.
+        var cache = Mutant.None with
+        {
+            AdjustPlan = static plan =>
+                plan with { Searches = true, Steps = 1_500, EvictionPolicy = EvictionPolicy.VolatileLru, MemoryBytesMax = 250_000 },
+        };
+        Schedules.AssertAllPass(from: 1, count: 4, new ScheduleOptions { Mutant = cache }, Count);
 
         var coverage = $"{string.Join(", ", counts)}, {snapshots} snapshots, {faults} faults, {evicted} evicted keys";
         output.WriteLine(coverage);

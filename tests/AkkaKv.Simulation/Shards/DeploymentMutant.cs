@@ -48,12 +48,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         {
             InShards = Replacing(
                 Variant.Of<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant.Of<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
-            FirstSeed = 7,
+            FirstSeed = 3,
         },
         new("deleted key is not sent", "I17")
         {
             InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
-            FirstSeed = 6,
+            FirstSeed = 3,
         },
         new("patch is not applied", "I17")
         {
@@ -73,7 +73,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("late definitions are applied", "I18")
         {
             InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)),
-            FirstSeed = 3,
+            FirstSeed = 4,
         },
         new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
         new("silent shard counts as confirmed", "I20")

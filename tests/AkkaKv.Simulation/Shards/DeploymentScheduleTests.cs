@@ -14,7 +14,7 @@ public sealed class DeploymentScheduleTests
     public void Each_slot_has_one_server_and_keys_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
-        foreach (var seed in LongRun.Seeds(1, 8, 16, () => IsCovered() && HasPatchesOfEveryType(patches, ofModules: false)))
+        foreach (var seed in LongRun.Seeds(1, 8, 24, () => IsCovered() && HasPatchesOfEveryType(patches, ofModules: false)))
         {
             var deployment = new SimulatedDeployment(seed);
             if (DeploymentSchedules.Run(deployment) is { } failure)

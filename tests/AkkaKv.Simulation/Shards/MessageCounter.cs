@@ -23,6 +23,9 @@ internal sealed class MessageCounter
     private readonly List<SimulatedServer> _servers;
     private readonly Dictionary<SimulatedServer, (int Within, int OnLinks)> _counts = [];
 
+    /// <summary>The killed leader stays silent. Its return would cause further announcements, at a random time.</summary>
+    private SimulatedServer? _dead;
+
     private MessageCounter(int shards)
     {
         _deployment = new SimulatedDeployment(seed: 1, plan: DeploymentPlan.Quiet(shards));
@@ -33,7 +36,7 @@ internal sealed class MessageCounter
             cluster.Network.Filter = (from, sent) =>
             {
                 if (from != sent.To) Count(cluster.Servers[from.Ordinal], cluster.Servers[sent.To.Ordinal], within: 1, onLinks: 0);
-                return true;
+                return cluster.Servers[from.Ordinal] != _dead;
             };
         }
     }
@@ -72,7 +75,8 @@ internal sealed class MessageCounter
     private LinkCost MeasureFailover()
     {
         _counts.Clear();
-        Last.Leader!.Kill();
+        _dead = Last.Leader!;
+        _dead.Kill();
         _deployment.Settle();
         return CostFor(Last);
     }

@@ -150,6 +150,9 @@ internal sealed record Plan
     /// <summary>The work budget of one entry. In a third of all plans it is so small that requests are frequently cut short.</summary>
     public EntryBudget Budget { get; init; } = EntryBudget.Default;
 
+    /// <summary>A budget that nearly every entry of several requests exhausts.</summary>
+    public static EntryBudget SmallBudget { get; } = new(WorkBytes: 18, SessionResultBytes: 28);
+
     /// <summary>The size of a chunk of an upload. With a few bytes, most requests with one command are uploaded (rule R28).</summary>
     public int UploadChunkBytes { get; init; } = Limits.EntryBytesTarget;
 
@@ -175,7 +178,7 @@ internal sealed record Plan
     /// <summary>Whether the servers get a rolling upgrade to the next version.</summary>
     public bool Upgrades { get; init; }
 
-    /// <summary>Whether the servers start with this build's feature level instead of level 1.</summary>
+    /// <summary>Whether the servers start with this build's feature level instead of level 1, or of level 2 before an upgrade.</summary>
     public bool IsCurrentLevel { get; init; }
 
     /// <summary>The first replica that reaches this index applies an entry differently; null for none.</summary>
@@ -248,7 +251,7 @@ internal sealed record Plan
             SnapshotChunkBytes = random.Chance(0.7) ? 1000 : 64 * 1024,
             OverlapBytes = steps % 4 == 0 ? 64 * 1024 : 0,
             CountReceived = random.Chance(0.35),
-            Budget = steps % 3 == 0 ? new EntryBudget(WorkBytes: 18, SessionResultBytes: 28) : EntryBudget.Default,
+            Budget = steps % 3 == 0 ? SmallBudget : EntryBudget.Default,
             EvictionPolicy = steps % 5 == 0 ? (EvictionPolicy)((int)EvictionPolicy.VolatileLru + (steps % 4)) : EvictionPolicy.NoEviction,
             ReadMode = random.Chance(0.05) ? ReadMode.ReadIndex : ReadMode.Lease,
         };

@@ -39,7 +39,7 @@ internal sealed class SimulatedCluster
         var files = new Prng(~seed);
         Plan = Plan.Draw(_random.Fork());
         Plan = Plan with { Faults = Plan.Faults | ((Faults)files.NextBits() & Faults.OfFiles) };
-        Plan = Plan with { Upgrades = Upgrades.IsDrawnBy(seed) && Plan.Budget == EntryBudget.Default };
+        Plan = Plan with { Upgrades = Upgrades.IsDrawnBy(seed) };
         Plan = _mutant.AdjustPlan(Plan);
         if (_mutant.ClockSpreadPerMillion is { } spread) Plan = Plan with { ClockSpreadPerMillion = spread };
         if (change is not null) Plan = change(Plan);

@@ -93,7 +93,11 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         Keys.Add(Register.Of(key).KeyOf(key));
     }
 
-    public void OnReadable(KeyValueState state) => Read(() => OnRead(state.AppliedIndex, [.. ValuesIn(state)]));
+    public void OnReadable(KeyValueState state)
+    {
+        ClusterChecks.CheckServes(_server!, state);
+        Read(() => OnRead(state.AppliedIndex, [.. ValuesIn(state)]));
+    }
 
     public void OnRefused(ReplyStatus status)
     {

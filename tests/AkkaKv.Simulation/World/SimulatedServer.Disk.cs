@@ -61,7 +61,8 @@ internal sealed partial class SimulatedServer
         if (IsUp || !Membership.MayStart || _cluster.IsPoweredOff) return;
         Membership.OnStarted();
         var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
-        Software = _cluster.Mutant.Operations ?? (IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First);
+        var original = isCurrent ? OperationSet.Supported : _cluster.Plan.Upgrades ? Upgrades.OldestRolling : Upgrades.First;
+        Software = _cluster.Mutant.Operations ?? (IsUpgraded ? Upgrades.Next : original);
         ReplicaStorage? storage = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try

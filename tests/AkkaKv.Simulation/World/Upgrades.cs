@@ -15,6 +15,10 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     /// </summary>
     public static OperationSet First { get; } = new([.. OperationTable.All.Where(static operation => operation.Level == 1)]);
 
+    /// <summary>The commands of feature level 2, the lowest from which a rolling upgrade is supported.</summary>
+    public static OperationSet OldestRolling { get; } =
+        new([.. OperationTable.All.Where(static operation => operation.Level <= FeatureLevel.V2)], FeatureLevel.V2);
+
     /// <summary>The commands of the next version.</summary>
     public static OperationSet Next { get; } = new([.. OperationTable.All, new NextVersionCommand()]);
 
@@ -50,6 +54,9 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
         var left = cluster.Servers.Where(static server => !server.IsUpgraded).ToList();
         if (cluster.IsHealed || left.Count == 0) return;
         ScheduleNext();
+
+        // A store that has not reached its first level is not running yet, and does not wait for a silent server.
+        if (cluster.Checks.Reference.State is not { Level: > FeatureLevel.Initial }) return;
         Count++;
         left[random.Next(left.Count)].Upgrade(cleanly: random.Chance(0.5));
     });

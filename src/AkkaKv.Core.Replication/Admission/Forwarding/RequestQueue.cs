@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
 
 namespace AkkaKv.Core.Replication;
 
@@ -94,7 +95,12 @@ internal sealed class RequestQueue(int replicas, OperationSet known, ProtocolRul
         Bytes += requests.Length;
     }
 
-    private bool BeginsEntry(in RequestFrame request) => _reader.BeginsLarge(request.Commands) && rules.BeginsEntryWithLargeCommand;
+    private bool BeginsEntry(in RequestFrame request) => _reader.FirstOf(request.Commands) switch
+    {
+        LargeCommand or UploadCommit => rules.BeginsEntryWithLargeCommand,
+        RaiseLevel => rules.BeginsEntryWithRaiseLevel,
+        _ => false,
+    };
 
     /// <summary>
     /// The sequence numbers that this leader has accepted from one origin's newest session: one bit each, from the lowest pending one.

@@ -99,8 +99,10 @@ internal sealed class OperationReader
     }
 
     /// <summary>Returns true if valid commands begin with a large one (rule R27).</summary>
-    public bool BeginsLarge(ReadOnlySpan<byte> commands) =>
-        Varint.TryRead(ref commands, out var header) && OperationOf(header) is LargeCommand or UploadCommit;
+    public bool BeginsLarge(ReadOnlySpan<byte> commands) => FirstOf(commands) is LargeCommand or UploadCommit;
+
+    /// <summary>Returns the operation with which valid commands begin; null if there are none.</summary>
+    public Operation? FirstOf(ReadOnlySpan<byte> commands) => Varint.TryRead(ref commands, out var header) ? OperationOf(header) : null;
 
     /// <summary>
     /// Takes one command from the front of <paramref name="commands"/>. At the end or at malformed bytes, it consumes nothing and returns

@@ -22,7 +22,7 @@ internal sealed record ClusterFacts(ServerAddress Server, ShardReport Report, IR
     /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
     public static ClusterFacts Read(ShardClient store)
     {
-        var report = store.ReadSettled();
+        var report = store.ReadAfterFailover();
         if (report is not { IsReady: true, Listing: { } listing })
             return new(store.Server, report, new Dictionary<string, string>());
         store.IsExpected = other => (other.Listing ?? listing).Cluster == listing.Cluster;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
 using AkkaKv.Transfer;
 
@@ -12,19 +11,19 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <param name="tls">Null if the client ports do not use TLS.</param>
 internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tls? tls, TextWriter output)
 {
-    /// <summary>A store raises its feature level shortly after all its servers are ready.</summary>
-    private static readonly TimeSpan LevelTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>Servers that start together on one machine can starve each other, and so change their leader slowly.</summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns once all stores have joined and no slot is left to move.</summary>
     /// <exception cref="IOException">A store cannot be queried or added.</exception>
     public async Task FormAsync(CancellationToken cancellation)
     {
         var shards = new ShardCommand(AddressesOf(layout.Stores[0]), output, cancellation);
-        var directory = (await ReadAsync(layout.Stores[0], cancellation).ConfigureAwait(false)).State?.Directory;
+        var directory = StateOf(layout.Stores[0])?.Directory;
         var needsRebalance = false;
         foreach (var store in layout.Stores.Skip(1))
         {
-            var state = (await ReadAsync(store, cancellation).ConfigureAwait(false)).State;
+            var state = StateOf(store);
             var listing = state is not null && state.Directory.Deployment == directory?.Deployment
                 ? directory.Shards.ElementAtOrDefault(state.Id)
                 : null;
@@ -57,13 +56,9 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
     private ImmutableArray<ServerAddress> AddressesOf(LocalShard store) =>
         [.. store.Servers.Select(server => new ServerAddress(server.Host, server.ClientPort) { Credentials = login, Tls = tls })];
 
-    /// <summary>Waits until the first server of a store, which <c>shard add</c> asks, knows that the store can be a shard.</summary>
-    private async Task<ShardReport> ReadAsync(LocalShard store, CancellationToken cancellation)
+    private ShardState? StateOf(LocalShard store)
     {
         using var client = new ShardClient(AddressesOf(store));
-        return await Poll.UntilAsync(
-            client.Read, static report => report is { IsReady: true, Listing: not null, Features.HasShards: true },
-            LevelTimeout, cancellation)
-            .ConfigureAwait(false);
+        return client.ReadAfterFailover(FailoverTimeout).State;
     }
 }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using AkkaKv.Core;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
@@ -28,15 +27,6 @@ public sealed class ClusterFactsTests : IDisposable
     }
 
     [Fact]
-    public void New_store_is_read_again_until_it_has_raised_its_level()
-    {
-        _server.Add(Report(isReady: true, FeatureLevel.Initial), Report(isReady: true), "*0\r\n");
-        using var store = new ShardClient([_server.Parsed]);
-
-        Assert.Equal(FeatureLevel.Current, ClusterFacts.Read(store).Report.Level);
-    }
-
-    [Fact]
     public void Read_that_requires_a_ready_store_outlasts_a_change_of_leader()
     {
         _server.Add(Report(isReady: false), Report(isReady: true));
@@ -59,10 +49,10 @@ public sealed class ClusterFactsTests : IDisposable
         Assert.InRange(_server.Received.Count(static command => command == "SHARD STATE"), 2, 3);
     }
 
-    private static string Report(bool isReady, int level = FeatureLevel.Current)
+    private static string Report(bool isReady)
     {
         using var reply = new ReplyWriter(1024);
-        (TestViews.Ready(0, state: null) with { IsReady = isReady, Level = level }).Write(reply);
+        (TestViews.Ready(0, state: null) with { IsReady = isReady }).Write(reply);
         return Encoding.Latin1.GetString(reply.Written.Span);
     }
 }
