@@ -1,26 +1,56 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
 
-/// <summary>
-/// A clock based on Linux's CLOCK_BOOTTIME. Unlike <see cref="System.Diagnostics.Stopwatch"/> (CLOCK_MONOTONIC), it advances while the
-/// machine is suspended, so a lease cannot outlive a suspend (hazard H23). On other systems it falls back to the Stopwatch.
-/// </summary>
+/// <summary>Where <see cref="BootClock"/> takes the time from. Each source resolves a microsecond or less.</summary>
+internal enum ClockSource
+{
+    /// <summary>Linux's CLOCK_BOOTTIME. The Stopwatch reads CLOCK_MONOTONIC there, which stops during sleep.</summary>
+    BootTime,
+
+    /// <summary>CLOCK_MONOTONIC_RAW of macOS. The Stopwatch reads CLOCK_UPTIME_RAW there, which stops during sleep.</summary>
+    MonotonicRaw,
+
+    /// <summary>The Stopwatch on Windows. It reads QueryPerformanceCounter, which counts standby and hibernation.</summary>
+    PerformanceCounter,
+
+    /// <summary>The Stopwatch on any other system, where it may stop during sleep.</summary>
+    Stopwatch,
+}
+
+/// <summary>A monotonic clock that advances while the machine is suspended, so that a lease cannot outlive a suspend (hazard H23).</summary>
 internal sealed partial class BootClock : IClock
 {
-    private const int ClockBootTime = 7;
+    private const int LinuxBootTime = 7;
+    private const int MacMonotonicRaw = 4;
+
+    public static ClockSource Source =>
+        OperatingSystem.IsLinux() ? ClockSource.BootTime
+        : OperatingSystem.IsMacOS() ? ClockSource.MonotonicRaw
+        : OperatingSystem.IsWindows() ? ClockSource.PerformanceCounter
+        : ClockSource.Stopwatch;
 
     /// <inheritdoc/>
-    public Instant Now => new(OperatingSystem.IsLinux() ? BootTime() : Stopwatch.GetElapsedTime(0).Ticks * TimeSpan.NanosecondsPerTick);
+    public Instant Now => new(Source switch
+    {
+        ClockSource.BootTime => Read(LinuxBootTime),
+        ClockSource.MonotonicRaw => Read(MacMonotonicRaw),
+        _ => Stopwatch.GetElapsedTime(0).Ticks * TimeSpan.NanosecondsPerTick,
+    });
 
     /// <inheritdoc/>
     public long UnixMilliseconds => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    private static long BootTime() => GetTime(ClockBootTime, out var time) == 0
+    /// <summary>Returns how a server reads. With a clock that may stop, it holds no lease, whatever was configured.</summary>
+    public static ReadMode ReadModeFor(ReadMode configured, ClockSource source) =>
+        source == ClockSource.Stopwatch ? ReadMode.ReadIndex : configured;
+
+    private static long Read(int clock) => GetTime(clock, out var time) == 0
         ? (time.Seconds * 1_000_000_000) + time.Nanoseconds
-        : throw new InvalidOperationException("This kernel has no CLOCK_BOOTTIME.");
+        : throw new InvalidOperationException($"This kernel lacks the clock {Source}.");
 
     // The call neither blocks nor calls back and takes about 20 ns. A GC transition would double that.
     [SuppressGCTransition]

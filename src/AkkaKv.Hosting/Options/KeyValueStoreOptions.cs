@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
+using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway;
@@ -343,7 +344,7 @@ public sealed record KeyValueStoreOptions
         ClientAddress = Self.FormatAddress(Self.ClientPort),
         Lease = Lease,
         HeartbeatInterval = HeartbeatInterval,
-        Reads = Reads,
+        Reads = BootClock.ReadModeFor(Reads, BootClock.Source),
         CountReceived = CountReceived,
         Build = BuildIdentity.Current,
         RepairAcrossBuilds = RepairAcrossBuilds,
