@@ -156,7 +156,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         PortGuard.InspectData();
         if (_opening is not null) return;
         View.OutOfMemory.Clear();
-        var files = LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
+        var files = LocalFiles.In(Options.DataDirectory);
         StartingRoster.AssignEmptyStorage(files, Options.Self.Ordinal);
         _opening = StorageLoader.Begin(
             files,

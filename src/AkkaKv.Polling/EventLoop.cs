@@ -39,14 +39,15 @@ internal class EventLoop : IDisposable
     {
         _time = time ?? TimeProvider.System;
         Now = _time.GetMilliseconds();
-        IsNative = OperatingSystem.IsLinux() && !isPortable && !IsPortable;
+        IsNative = !isPortable && !IsPortable;
         _poller = IsNative ? new EpollPoller() : new SelectPoller();
         _thread = new Thread(Run) { Name = name, IsBackground = true };
         _thread.Start();
     }
 
-    /// <summary>Whether the process uses the code paths for other operating systems even on Linux. Set before a server starts.</summary>
-    public static bool IsPortable { get; set; }
+    /// <summary>Whether new loops use the poller for other operating systems, which a test can request on Linux.</summary>
+    public static bool IsPortable { get; set; } =
+        !OperatingSystem.IsLinux() || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("AKKAKV_TEST_PORTABLE"));
 
     /// <summary>The number of members assigned to this loop. Readable from any thread.</summary>
     public int Load => Volatile.Read(ref _load);

@@ -40,7 +40,7 @@ internal static class OpenFileLimit
     private static int Read()
     {
         const string Path = "/proc/self/limits";
-        if (!File.Exists(Path))
+        if (!OperatingSystem.IsLinux() || !File.Exists(Path))
             return int.MaxValue;
         var line = File.ReadLines(Path).FirstOrDefault(static line => line.StartsWith("Max open files", StringComparison.Ordinal));
         return line?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, _, var soft, ..] && int.TryParse(soft, out var limit)

@@ -83,11 +83,22 @@ internal sealed class SelectPoller : Poller
         return ready;
     }
 
-    public override void Wake() => _wake.Send([1]);
+    /// <summary>The send can fail only while the buffer is full of earlier wake-ups.</summary>
+    public override void Wake() => _wake.Send([1], SocketFlags.None, out _);
 
     public override void Dispose() => _wake.Dispose();
 
-    private static bool IsPeerClosed(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+    private static bool IsPeerClosed(Socket socket)
+    {
+        try
+        {
+            return socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+        }
+        catch (SocketException)
+        {
+            return true; // Windows may report a reset to either call.
+        }
+    }
 
     private void MarkReady(List<Socket> sockets, int ready)
     {

@@ -1,5 +1,4 @@
 using System.Net;
-using AkkaKv.Polling;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Hosting;
@@ -30,7 +29,7 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
     public void InspectData()
     {
         if (_isExempt is not null) return;
-        var files = LocalFiles.In(options.DataDirectory, EventLoop.IsPortable);
+        var files = LocalFiles.In(options.DataDirectory);
         if (IsConfigured) InsecureClusterExemption.Revoke(files);
         _isExempt = IsExposed && InsecureClusterExemption.TryClaim(files);
     }

@@ -1,7 +1,6 @@
 using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.Polling;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 
@@ -56,7 +55,7 @@ internal sealed class ClusterJoin
 
     private bool IsConfigured => Options.Servers.Any(server => server.Id == Options.ServerId);
 
-    private IFileSystem Files => LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
+    private IFileSystem Files => LocalFiles.In(Options.DataDirectory);
 
     /// <summary>Waits until the server has been added, and returns the options with which it starts.</summary>
     /// <exception cref="ConfigurationProblemException">The server cannot join; the message names the cause.</exception>

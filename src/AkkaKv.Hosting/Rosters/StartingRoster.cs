@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.Polling;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 
@@ -41,7 +40,7 @@ internal static class StartingRoster
 
     /// <summary>Returns whether a directory shows that its server was removed from the cluster.</summary>
     public static bool WasRemoved(int id, string directory) =>
-        RosterFile.ExistsIn(directory) && RosterFile.Read(LocalFiles.In(directory, EventLoop.IsPortable)) is { } roster
+        RosterFile.ExistsIn(directory) && RosterFile.Read(LocalFiles.In(directory)) is { } roster
         && FindRemaining(roster, id) is null;
 
     /// <summary>
@@ -109,7 +108,7 @@ internal static class StartingRoster
         if (!Directory.Exists(options.DataDirectory)) return null;
         try
         {
-            var files = LocalFiles.In(options.DataDirectory, EventLoop.IsPortable);
+            var files = LocalFiles.In(options.DataDirectory);
             var identity = ReadIdentity(files);
             var ordinal = identity?.Server;
             var isConfigured = options.Servers.Any(server => server.Id == options.ServerId && server.Ordinal == ordinal);

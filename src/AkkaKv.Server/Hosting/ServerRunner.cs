@@ -4,7 +4,6 @@ using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting;
-using AkkaKv.Polling;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Http;
 using AkkaKv.Storage;
@@ -15,9 +14,6 @@ namespace AkkaKv.Server.Hosting;
 /// <summary>Runs a server process: signal handling, the HTTP endpoints, the actor systems and the exit code.</summary>
 internal sealed class ServerRunner
 {
-    /// <summary>An environment variable for tests, which sets <see cref="EventLoop.IsPortable"/>.</summary>
-    public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
-
     /// <summary>An environment variable for tests, which sets <see cref="KeyValueStoreOptions.IsAlwaysCold"/>.</summary>
     public const string ColdVariable = "AKKAKV_TEST_COLD";
 
@@ -57,7 +53,6 @@ internal sealed class ServerRunner
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
-        EventLoop.IsPortable = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
         if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable(ColdVariable)))
             options = options with { Tiering = true, IsAlwaysCold = true };
         using var events = new RecentEvents();

@@ -12,7 +12,9 @@ internal sealed class PortableFileSystem : IFileSystem
 {
     private const int NoEntry = 2;
     private const int IoError = 5;
-    private const int WindowsDiskFull = 0x70;
+    private const int MacQuotaExceeded = 69;
+    private const int WindowsDiskFull = unchecked((int)0x80070070);
+    private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
 
     /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
     /// <exception cref="StorageRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
@@ -26,37 +28,32 @@ internal sealed class PortableFileSystem : IFileSystem
 
     public bool SyncsDirectory => false;
 
-    public IDisposable Lock(string name)
+    public IDisposable Lock(string name) => RunOrRefuse(Root, () =>
     {
+        var file = OpenLock(name);
         try
         {
-            // On Windows, FileShare.Read lets others read the process id. On Unix they always can, and it would make the lock shared.
-            var share = OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None;
-            var file = new FileStream(PathOf(name), FileMode.Create, FileAccess.ReadWrite, share);
             file.Write(Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));
-            file.Flush();
+            PortableNames.Recover(Root);
             return file;
         }
-        catch (IOException exception)
+        catch
         {
-            throw new StorageRefusedException($"the data directory {Root} is in use by another process", exception);
+            file.Dispose();
+            throw;
         }
-    }
+    });
 
     public IReadOnlyList<string> List() =>
-        RunOrRefuse(Root, () => Directory.GetFiles(Root).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ToArray());
+        RunOrRefuse(Root, () => PortableNames.List(Root).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ToArray());
 
     public IFile Open(string name) => OpenFile(name, FileMode.Open);
 
     public IFile Create(string name) => OpenFile(name, FileMode.Create);
 
-    public void Rename(string name, string newName) => RunOrFail("rename", name, path => File.Move(path, PathOf(newName), overwrite: true));
+    public void Rename(string name, string newName) => RunOrFail("rename", name, path => PortableNames.Rename(path, PathOf(newName)));
 
-    public void Delete(string name)
-    {
-        if (!File.Exists(PathOf(name))) throw new StorageFailureException("unlink", PathOf(name), NoEntry);
-        RunOrFail("unlink", name, File.Delete);
-    }
+    public void Delete(string name) => RunOrFail("unlink", name, PortableNames.Delete);
 
     /// <summary>Does nothing: this implementation does not preallocate.</summary>
     public void Preallocate(string name, long bytes)
@@ -100,33 +97,53 @@ internal sealed class PortableFileSystem : IFileSystem
 
     private static StorageFailureException Failure(string operation, string path, Exception exception)
     {
-        var error = exception is FileNotFoundException ? NoEntry
-            : (exception.HResult & 0xFFFF) is StorageFailureException.NoSpace or WindowsDiskFull ? StorageFailureException.NoSpace
+        var error = exception is FileNotFoundException or DirectoryNotFoundException ? NoEntry
+            : IsDiskFull(exception.HResult) ? StorageFailureException.NoSpace
             : IoError;
         return new StorageFailureException(operation, path, error, exception.Message);
     }
 
+    /// <param name="result">The HRESULT on Windows, and errno elsewhere.</param>
+    private static bool IsDiskFull(int result) => result is StorageFailureException.NoSpace or WindowsDiskFull or WindowsHandleDiskFull
+        || (OperatingSystem.IsMacOS() && result == MacQuotaExceeded);
+
+    private FileStream OpenLock(string name)
+    {
+        try
+        {
+            // On Windows, FileShare.Read lets others read the process id. On Unix they always can, and it would make the lock shared.
+            var share = OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None;
+            return new FileStream(PathOf(name), FileMode.Create, FileAccess.ReadWrite, share, bufferSize: 0);
+        }
+        catch (IOException exception)
+        {
+            throw new StorageRefusedException($"the data directory {Root} is in use by another process", exception);
+        }
+    }
+
     private PortableFile OpenFile(string name, FileMode mode)
     {
-        SafeFileHandle? handle = null;
-        RunOrFail("open", name, path => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
-        return new PortableFile(PathOf(name), name, handle!);
+        FileStream? stream = null;
+        RunOrFail("open", name, path => stream = PortableNames.Open(path, mode));
+        return new PortableFile(PathOf(name), name, stream!);
     }
 
     private string PathOf(string name) => Path.Combine(Root, name);
 
-    private sealed class PortableFile(string path, string name, SafeFileHandle handle) : IFile
+    private sealed class PortableFile(string path, string name, FileStream stream) : IFile
     {
+        private readonly SafeFileHandle _handle = stream.SafeFileHandle;
+
         public string Name => name;
 
-        public long Length => RandomAccess.GetLength(handle);
+        public long Length => RandomAccess.GetLength(_handle);
 
         public int Read(long offset, Span<byte> destination)
         {
             var total = 0;
             try
             {
-                while (total < destination.Length && RandomAccess.Read(handle, destination[total..], offset + total) is > 0 and var count)
+                while (total < destination.Length && RandomAccess.Read(_handle, destination[total..], offset + total) is > 0 and var count)
                     total += count;
                 return total;
             }
@@ -140,7 +157,7 @@ internal sealed class PortableFileSystem : IFileSystem
         {
             try
             {
-                RandomAccess.Write(handle, source, offset);
+                RandomAccess.Write(_handle, source, offset);
             }
             catch (IOException exception)
             {
@@ -158,7 +175,7 @@ internal sealed class PortableFileSystem : IFileSystem
 
             try
             {
-                RandomAccess.FlushToDisk(handle);
+                RandomAccess.FlushToDisk(_handle);
             }
             catch (IOException exception)
             {
@@ -173,15 +190,21 @@ internal sealed class PortableFileSystem : IFileSystem
         {
             if (OperatingSystem.IsMacOS())
             {
-                if (NativeFile.Control(handle, NativeFile.MacFullSync) >= 0) return;
-                var error = Marshal.GetLastPInvokeError();
+                int error;
+                do
+                {
+                    if (NativeFile.Control(_handle, NativeFile.MacFullSync) >= 0) return;
+                    error = Marshal.GetLastPInvokeError();
+                }
+                while (error == NativeFile.Interrupted);
+
                 var isFault = error is not (NativeFile.Invalid or NativeFile.MacNotSupported or NativeFile.NoTerminal);
                 if (isFault) throw new StorageFailureException("fcntl", path, error);
             }
 
-            if (NativeFile.SyncAll(handle) != 0) throw new StorageFailureException("fsync", path, Marshal.GetLastPInvokeError());
+            while (NativeFile.SyncAll(_handle) != 0) NativeFile.ThrowUnlessInterrupted("fsync", path);
         }
 
-        public void Dispose() => handle.Dispose();
+        public void Dispose() => stream.Dispose();
     }
 }

@@ -10,10 +10,16 @@ namespace AkkaKv.Storage.Wal;
 /// </summary>
 internal sealed unsafe class WriterSignal : IDisposable
 {
-    private readonly SafeFileHandle? _event = OperatingSystem.IsLinux() ? Create() : null;
+    private readonly SafeFileHandle? _event;
 
     /// <summary>The fallback for other operating systems.</summary>
-    private readonly AutoResetEvent? _portable = OperatingSystem.IsLinux() ? null : new AutoResetEvent(initialState: false);
+    private readonly AutoResetEvent? _portable;
+
+    public WriterSignal()
+    {
+        if (LocalFiles.IsPortable) _portable = new AutoResetEvent(initialState: false);
+        else _event = Create();
+    }
 
     /// <summary>Wakes the waiting thread, or makes its next wait return immediately.</summary>
     public void Set()

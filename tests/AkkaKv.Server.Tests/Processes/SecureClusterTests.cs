@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Tests.Processes;
 
@@ -59,7 +58,7 @@ public sealed class SecureClusterTests : ProcessTestBase
             """);
         var program = Start(
             ["cluster", "--config", cluster.ConfigFile, "--data", Folder.At("data")],
-            isPortable ? new() { [ServerRunner.PortableVariable] = "1" } : null);
+            isPortable ? new() { ["AKKAKV_TEST_PORTABLE"] = "1" } : null);
         await program.WaitForOutputAsync("All servers are ready");
 
         Assert.Equal("+OK", cluster[1].Ask("PUT color blue"));

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting;
-using AkkaKv.Polling;
 using AkkaKv.RespClient;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
@@ -32,7 +31,7 @@ internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, Text
     {
         if (!RosterFile.ExistsIn(directory))
             return;
-        var files = LocalFiles.In(directory, EventLoop.IsPortable);
+        var files = LocalFiles.In(directory);
         using (files.Lock(FileNames.Lock))
             RosterFile.Delete(files);
     }
@@ -61,7 +60,7 @@ internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, Text
     {
         if (!Directory.Exists(directory))
             return;
-        var files = LocalFiles.In(directory, EventLoop.IsPortable);
+        var files = LocalFiles.In(directory);
         using var directoryLock = files.Lock(FileNames.Lock);
         if (await FindRemovalAsync(id, directory, files, isRunning).ConfigureAwait(false) is not { } reason)
             return;

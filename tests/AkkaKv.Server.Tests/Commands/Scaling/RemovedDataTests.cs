@@ -51,12 +51,12 @@ public sealed class RemovedDataTests : IDisposable
 
         await DiscardAsync(1, isClusterRunning: false);
 
-        Assert.Equal([FileNames.Lock, "monday.backup"], LocalFiles.In(_folder.Root, false).List());
+        Assert.Equal([FileNames.Lock, "monday.backup"], LocalFiles.In(_folder.Root).List());
     }
 
     private IFileSystem WriteStorage(byte ordinal, bool isFinal)
     {
-        var files = LocalFiles.In(_folder.Root, false);
+        var files = LocalFiles.In(_folder.Root);
         new StorageIdentity(new(ordinal), new(Guid.NewGuid()), new(Guid.NewGuid())).Write(files);
         RosterFile.Write(files, isFinal ? Leaving.EnterJoint().LeaveJoint() : Leaving);
         return files;
