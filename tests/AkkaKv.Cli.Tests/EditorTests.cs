@@ -117,7 +117,7 @@ public sealed class EditorTests
     [Fact]
     public void History_works_in_memory_when_its_file_is_not_writable()
     {
-        var history = new CommandHistory("/proc/akkakv/history");
+        var history = new CommandHistory(Path.Combine(typeof(EditorTests).Assembly.Location, "history")); // A file is no directory.
         history.Add("GET a");
         Assert.Equal(["GET a"], history.Lines);
     }

@@ -57,7 +57,7 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Urgent_segment_is_preallocated_without_pauses_and_is_usable()
     {
-        var files = new OsFileSystem(_folder.Root);
+        var files = OpenFileSystem(_folder.Root, isPortable: false);
         var pauses = 0;
         using (var storage = ReplicaStorage.Open(files, Records.Options)) storage.WriteAll([Records.Join(), Records.Promise(2)]);
         using (var factory = new SegmentFactory(files, new DiskReserve(files), Records.Options.SegmentBytes))
@@ -75,7 +75,7 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Large_file_is_unlinked_before_its_blocks_are_freed()
     {
-        var files = new OsFileSystem(_folder.Root);
+        var files = OpenFileSystem(_folder.Root, isPortable: false);
         using (var file = files.Create("large")) file.Write(0, new byte[10_000_000]);
         var pauses = 0;
 
@@ -114,7 +114,7 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Lock_is_released_even_while_a_duplicate_handle_is_open()
     {
-        var files = new OsFileSystem(_folder.Root);
+        var files = OpenFileSystem(_folder.Root, isPortable: false);
         var directoryLock = files.Lock("lock");
         var path = _folder.At("lock");
         var handle = Directory.GetFiles("/proc/self/fd").Single(link => new FileInfo(link).LinkTarget == path);
@@ -154,8 +154,12 @@ public sealed class OsFileSystemTests : IDisposable
     private static extern int Duplicate(int descriptor);
 
     /// <summary>Opens the Linux file system or the portable one.</summary>
-    private static IFileSystem OpenFileSystem(string directory, bool isPortable) =>
-        isPortable ? new PortableFileSystem(directory) : new OsFileSystem(directory);
+    private static IFileSystem OpenFileSystem(string directory, bool isPortable)
+    {
+        if (isPortable) return new PortableFileSystem(directory);
+        Prerequisite.RequireLinux("its own file system calls");
+        return new OsFileSystem(directory);
+    }
 
     /// <summary>
     /// On a loop device backed by an undersized tmpfs, the kernel accepts the write and fails the fdatasync. .NET's own flush ignores that

@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
-using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Tests;
 
@@ -10,10 +9,10 @@ public sealed class SnapshotPreloadTests : IDisposable
     private const int SnapshotBytes = 100_000;
 
     private readonly TemporaryFolder _folder = new();
-    private readonly OsFileSystem _files;
+    private readonly IFileSystem _files;
     private readonly KeyValueState _preloaded = new(Records.Cluster);
 
-    public SnapshotPreloadTests() => _files = new OsFileSystem(_folder.Root);
+    public SnapshotPreloadTests() => _files = LocalFiles.In(_folder.Root);
 
     public void Dispose() => _folder.Dispose();
 

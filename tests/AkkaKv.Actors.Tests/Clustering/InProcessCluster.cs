@@ -8,7 +8,6 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
-using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Clustering;
 
@@ -208,7 +207,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         private StorageLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
         {
             var storage = StorageLoader.Begin(
-                wrap(new OsFileSystem(servers._folder.At($"{id.Ordinal}"))),
+                wrap(LocalFiles.In(servers._folder.At($"{id.Ordinal}"))),
                 new StorageOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
             _loaders.Add(storage);
             return storage;

@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
-using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
@@ -14,7 +13,7 @@ public sealed class LogReadTests : IDisposable
 
     public LogReadTests()
     {
-        _storage = ReplicaStorage.Open(new OsFileSystem(_folder.Root), new StorageOptions
+        _storage = ReplicaStorage.Open(LocalFiles.In(_folder.Root), new StorageOptions
         {
             Server = new ReplicaId(0),
             NewStoreId = new StoreId(Guid.NewGuid()),

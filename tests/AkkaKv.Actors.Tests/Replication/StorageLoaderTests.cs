@@ -13,7 +13,7 @@ public sealed class StorageLoaderTests : IDisposable
     private readonly ManualResetEventSlim _gate = new(initialState: true);
     private readonly GatedFiles _files;
 
-    public StorageLoaderTests() => _files = new GatedFiles(new OsFileSystem(_folder.Root), SnapshotPrefix, _gate);
+    public StorageLoaderTests() => _files = new GatedFiles(LocalFiles.In(_folder.Root), SnapshotPrefix, _gate);
 
     public void Dispose()
     {

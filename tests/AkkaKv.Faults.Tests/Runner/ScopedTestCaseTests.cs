@@ -70,6 +70,20 @@ public sealed class ScopedTestCaseTests : IDisposable
         Assert.Empty(Directory.GetDirectories(Path.GetTempPath(), $"akkakv-failed-{nameof(Subjects.Skippable)}-*"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Any_test_can_be_skipped_unless_it_also_fails(bool alsoFails)
+    {
+        var skip = new Xunit.SkipException("as asked");
+        Exception thrown = alsoFails ? new AggregateException(new IOException(), skip) : skip;
+        var summary = await RunAsync(nameof(Subjects.Fact), () => throw thrown);
+
+        Assert.Equal((1, alsoFails ? 1 : 0, alsoFails ? 0 : 1), (summary.Total, summary.Failed, summary.Skipped));
+        if (alsoFails) KeptBy(Assert.Single(_results.OfType<ITestFailed>()));
+        else Assert.Equal("as asked", Assert.Single(_results.OfType<ITestSkipped>()).Reason);
+    }
+
     [Fact]
     public async Task Each_row_of_a_theory_has_its_own_logs()
     {

@@ -127,7 +127,11 @@ public class DisconnectTests : TransportTestBase
         client.Dispose();
     }
 
-    private static int Descriptors() => Directory.GetFiles("/proc/self/fd").Length;
+    private static int Descriptors()
+    {
+        Prerequisite.RequireLinux("/proc");
+        return Directory.GetFiles("/proc/self/fd").Length;
+    }
 
     private static void WaitUntilSubmitted(GatewayFixture fixture, RawClient client)
     {

@@ -137,6 +137,7 @@ public class ConnectionLimitTests : TransportTestBase
     [Fact]
     public void One_address_cannot_take_all_connections()
     {
+        Prerequisite.RequireLoopbackRange();
         using var fixture = Open(settings => settings with { MaxClientsPerAddress = 3 });
         for (var i = 0; i < 3; i++)
             Assert.Equal("PONG", fixture.Connect().Do("PING"));

@@ -80,6 +80,7 @@ public sealed class ClusterCommandTests : ProcessTestBase
 
     private async Task AssertRollingRestartUnderLoadAsync(IReadOnlyList<ServerUnderTest> servers)
     {
+        Prerequisite.RequireLinux("a shell script");
         var kill = $"kill $(cat {Folder.At("data")}/{{id}}/lock)";
         var restart = Start(["restart", "--servers", ProcessCluster.AddressesOf(servers), "--", "sh", "-c", kill]);
         using var client = new FailoverConnection([.. servers.Select(static server => server.ToAddress())]);
@@ -110,6 +111,7 @@ public sealed class ClusterCommandTests : ProcessTestBase
 
     private static string[] ReadCommandLine(int processId)
     {
+        Prerequisite.RequireLinux("/proc");
         try
         {
             return File.ReadAllText($"/proc/{processId}/cmdline").Split('\0');

@@ -125,7 +125,11 @@ public sealed class ScaleCommandTests : ProcessTestBase
         ["scale", "--shards", "1", "--cluster-port", $"{_ports.Cluster}", "--client-port", $"{_ports.Client}", .. options.Split(' ')],
         exitCode, message);
 
-    private static string HostOf(int shard, int id) => $"127.0.{shard}.{id}";
+    private static string HostOf(int shard, int id)
+    {
+        Prerequisite.RequireLoopbackRange();
+        return $"127.0.{shard}.{id}";
+    }
 
     private ServerAddress AddressOf(int shard, int id) => new(HostOf(shard, id), _ports.Client);
 

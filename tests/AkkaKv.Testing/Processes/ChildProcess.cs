@@ -24,6 +24,8 @@ internal sealed partial class ChildProcess : IDisposable
     public ChildProcess(
         string[] command, Dictionary<string, string>? environment = null, Action<string>? onLine = null, string? directory = null)
     {
+        if (Path.GetFileName(command[0]) is "sh" or "bash" || Path.GetExtension(command[0]) == ".sh")
+            Prerequisite.RequireLinux("a shell script");
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             // With all standard streams redirected, the runtime does not reconfigure the terminal for the child.
@@ -189,7 +191,11 @@ internal sealed partial class ChildProcess : IDisposable
         return _process;
     }
 
-    private bool Signal(int signal) => !HasExited && SendSignal(_process.Id, signal) == 0;
+    private bool Signal(int signal)
+    {
+        Prerequisite.RequireLinux("signals");
+        return !HasExited && SendSignal(_process.Id, signal) == 0;
+    }
 
     private bool HasRunningThread()
     {

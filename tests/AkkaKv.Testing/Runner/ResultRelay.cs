@@ -20,6 +20,9 @@ internal sealed class ResultRelay(IXunitTestCase testCase, TestScope scope, IMes
     /// <summary>The time since the latest test has started.</summary>
     public TimeSpan TimeSinceProgress => clock.GetElapsedTime(Volatile.Read(ref _progressAt));
 
+    /// <summary>The results as they were passed on.</summary>
+    public RunSummary Summary => _summary;
+
     public bool QueueMessage(IMessageSinkMessage message)
     {
         lock (_lock)
@@ -47,6 +50,10 @@ internal sealed class ResultRelay(IXunitTestCase testCase, TestScope scope, IMes
     {
     }
 
+    /// <summary>A fixture may find a prerequisite missing in any test. A second exception beside that one remains a failure.</summary>
+    private static bool IsSkip(ITestFailed failed) => failed.ExceptionTypes[^1] == typeof(Xunit.SkipException).FullName
+        && failed.ExceptionParentIndices.SequenceEqual(Enumerable.Range(-1, failed.ExceptionTypes.Length));
+
     private IMessageSinkMessage Observe(IMessageSinkMessage message)
     {
         switch (message)
@@ -62,6 +69,8 @@ internal sealed class ResultRelay(IXunitTestCase testCase, TestScope scope, IMes
             case ITestSkipped:
                 _summary.Skipped++;
                 break;
+            case ITestFailed failed when IsSkip(failed):
+                return Observe(new TestSkipped(failed.Test, failed.Messages[^1]));
             case ITestFailed failed:
                 _summary.Failed++;
                 string[] messages = [.. failed.Messages[..^1], failed.Messages[^1] + scope.KeepEvidence()];

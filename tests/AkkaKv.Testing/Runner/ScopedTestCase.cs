@@ -40,7 +40,10 @@ internal sealed class ScopedTestCase(IXunitTestCase inner, TimeSpan deadline, Ti
         var run = Task.Run(() => inner.RunAsync(diagnosticMessageSink, results, constructorArguments, aggregator, cancellationTokenSource));
         while (!run.IsCompleted && results.TimeSinceProgress < deadline)
             await ((Task)run).WaitAsync(WatchInterval, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return run.IsCompleted ? await run : results.Abandon(deadline);
+        if (!run.IsCompleted)
+            return results.Abandon(deadline);
+        await run;
+        return results.Summary;
     }
 
     public void Serialize(IXunitSerializationInfo info) => throw new NotSupportedException("Only the inner test case leaves the process.");
