@@ -34,6 +34,20 @@ jobs:
       - run: dotnet format whitespace --verify-no-changes --no-restore
       - run: .ci/packages
 
+  smoke:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: dotnet test tests/AkkaKv.Server.Tests --filter Portable.SmokeTests -- RunConfiguration.TreatNoTestsAsError=true
+
   # Partitions, full disks and failing devices need root. The job above skips their tests; here a skip is a failure.
   privileged:
     runs-on: ubuntu-latest

@@ -120,8 +120,22 @@ jobs:
           path: artifacts/release
       - run: chmod +x artifacts/release/akkakv && PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/seaweedfs/bin" .ci/s3 artifacts/release
 
+  wine:
+    runs-on: ubuntu-latest
+    # The check is made with Debian's build of Wine.
+    container: debian:12
+    timeout-minutes: 45
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 wine wine64
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      # Wine refuses a prefix in a directory of another user.
+      - run: chown -R "$(id -u)" . && .ci/wine
+
   downloads:
-    needs: [ci, long, native, upgrade, differential, s3]
+    needs: [ci, long, native, upgrade, differential, s3, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -140,7 +154,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
 
   packages:
-    needs: [ci, long, native, upgrade, differential, s3]
+    needs: [ci, long, native, upgrade, differential, s3, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -154,7 +168,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: [ci, long, native, upgrade, differential, s3]
+    needs: [ci, long, native, upgrade, differential, s3, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

@@ -28,7 +28,10 @@ internal sealed class ServerBuild(string directory)
     public bool Exists => IsNative || File.Exists(Assembly);
 
     /// <summary>The command that starts the program, without arguments.</summary>
-    public string[] Command => IsNative ? [Executable] : [DotNet, Assembly];
+    public string[] Command => IsNative ? [Executable] : HasWindowsRuntime ? [Path.ChangeExtension(Assembly, "exe")] : [DotNet, Assembly];
+
+    /// <summary>A self-contained build for Windows, which needs no host.</summary>
+    private bool HasWindowsRuntime => File.Exists(Path.Combine(Directory, "coreclr.dll"));
 
     private string Executable => Path.Combine(Directory, "akkakv");
 
