@@ -1,5 +1,5 @@
 # Runs three servers on this machine, each with its own volume:
-#   dotnet publish src/AkkaKv.Server -p:PublishProfile=native --os linux /t:PublishContainer
+#   dotnet publish -c Release src/AkkaKv.Server --os linux -t:PublishContainer    # On Linux, -p:PublishProfile=native leaves out .NET.
 #   docker compose -f deploy/compose.yaml up --detach
 #   docker compose -f deploy/compose.yaml run --rm init    # Creates the cluster at the first start.
 # Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381, which send them all to one server.
