@@ -21,7 +21,7 @@ internal enum ClockSource
     Stopwatch,
 }
 
-/// <summary>A monotonic clock that advances while the machine is suspended, so that a lease cannot outlive a suspend (hazard H23).</summary>
+/// <summary>A monotonic clock that advances while the machine is suspended, so that no lease outlives a suspend (hazard H23).</summary>
 internal sealed partial class BootClock : IClock
 {
     private const int LinuxBootTime = 7;

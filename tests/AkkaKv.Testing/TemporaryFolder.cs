@@ -7,7 +7,7 @@ internal sealed class TemporaryFolder : IDisposable
 {
     public string Root { get; } = Directory.CreateTempSubdirectory("akkakv-").FullName;
 
-    public string At(string name) => Path.Combine(Root, name);
+    public string At(string name) => Path.Combine(Root, name.Replace('/', Path.DirectorySeparatorChar));
 
     public string Write(string name, string text) => Write(name, Encoding.UTF8.GetBytes(text));
 
