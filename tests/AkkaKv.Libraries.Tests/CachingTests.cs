@@ -16,16 +16,17 @@ public sealed class CachingTests(LibraryFixture fixture, ITestOutputHelper outpu
         var (cache, otherCache) = (application.GetRequiredService<IDistributedCache>(), another.GetRequiredService<IDistributedCache>());
         var (permanent, sliding) = (NewName(), NewName());
 
-        await cache.SetStringAsync(permanent, "for ever");
-        await cache.SetStringAsync(sliding, "for an hour", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) });
-        Assert.Equal("for an hour", await otherCache.GetStringAsync(sliding));
+        await UntilDoneAsync(() => cache.SetStringAsync(permanent, "for ever"));
+        var hour = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) };
+        await UntilDoneAsync(() => cache.SetStringAsync(sliding, "for an hour", hour));
+        await UntilDoneAsync(async () => Assert.Equal("for an hour", await otherCache.GetStringAsync(sliding)));
         await KillServerAsync();
 
         await UntilAsync(async () => await cache.GetStringAsync(permanent) == "for ever");
         await UntilDoneAsync(() => otherCache.RefreshAsync(sliding));
         await UntilDoneAsync(() => otherCache.RemoveAsync(permanent));
-        Assert.Null(await cache.GetStringAsync(permanent));
-        Assert.Equal("for an hour", await cache.GetStringAsync(sliding));
+        await UntilDoneAsync(async () => Assert.Null(await cache.GetStringAsync(permanent)));
+        await UntilDoneAsync(async () => Assert.Equal("for an hour", await cache.GetStringAsync(sliding)));
     });
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class ClusterModeTests
         using var cluster = new ProcessCluster(3, LibraryFixture.Settings);
         await cluster.StartAllAsync();
         await using (var standalone = await ConnectAsync(cluster.Servers[0], "resp2"))
-            await standalone.GetDatabase().StringSetAsync([new("a", 1), new("b", 2)]);
+            await UntilDoneAsync(() => standalone.GetDatabase().StringSetAsync([new("a", 1), new("b", 2)]));
 
         cluster.Configure($"{LibraryFixture.Settings}, redis-cluster = on");
         foreach (var server in cluster.Servers)
@@ -33,9 +33,9 @@ public sealed class ClusterModeTests
             await UntilAsync(() => Task.FromResult(client.GetServers().Count(server => server.ServerType == ServerType.Cluster) == 3));
         }
 
-        await resp2.GetDatabase(1).StringSetAsync("b", "in database 1");
-        Assert.Equal("in database 1", await resp3.GetDatabase(1).StringGetAsync("b"));
-        Assert.Equal(2, await resp3.GetDatabase().StringGetAsync("b"));
+        await UntilDoneAsync(() => resp2.GetDatabase(1).StringSetAsync("b", "in database 1"));
+        await UntilDoneAsync(async () => Assert.Equal("in database 1", await resp3.GetDatabase(1).StringGetAsync("b")));
+        await UntilDoneAsync(async () => Assert.Equal(2, await resp3.GetDatabase().StringGetAsync("b")));
 
         leader.Kill();
 

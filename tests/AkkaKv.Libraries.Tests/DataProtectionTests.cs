@@ -13,8 +13,9 @@ public sealed class DataProtectionTests(LibraryFixture fixture, ITestOutputHelpe
         await using var redis = await ConnectAsync();
         var key = NewName("keys");
 
-        var payload = Protector().Protect("for your eyes only");
-        Assert.Equal("for your eyes only", Protector().Unprotect(payload));
+        var payload = "";
+        await UntilDoneAsync(() => Task.Run(() => payload = Protector().Protect("for your eyes only")));
+        await UntilDoneAsync(() => Task.Run(() => Assert.Equal("for your eyes only", Protector().Unprotect(payload))));
         await KillServerAsync();
 
         await UntilDoneAsync(() => Task.Run(() => Assert.Equal("for your eyes only", Protector().Unprotect(payload))));

@@ -11,7 +11,8 @@ namespace AkkaKv.Libraries.Tests;
 /// </summary>
 public sealed class LibraryFixture : IAsyncLifetime
 {
-    internal const string Settings = "log-kept = 8MiB, snapshot-after = 4MiB";
+    /// <summary>A server closes its connections when it ceases to be the primary, so only the kill may change that.</summary>
+    internal const string Settings = $"log-kept = 8MiB, snapshot-after = 4MiB, {Patience.Leader}";
 
     /// <summary>The variable that names a Redis server to use instead of the cluster, to validate the tests themselves.</summary>
     private const string ExternalRedisVariable = "AKKAKV_TESTS_REDIS";
@@ -96,7 +97,8 @@ public sealed class LibraryFixture : IAsyncLifetime
     private static bool AreAllRunning(Barrier barrier) => barrier.CurrentPhaseNumber % 2 == 0;
 
     private static Task WaitForOtherClassesAsync() => Task.Factory.StartNew(
-        ClassBarrier.SignalAndWait, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        static () => Assert.True(ClassBarrier.SignalAndWait(3 * Wait.Timeout), "Another test class has not reached the kill or its end."),
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static async Task KillAsync()
     {

@@ -11,7 +11,7 @@ namespace AkkaKv.Libraries.Tests;
 /// </summary>
 public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper output) : IClassFixture<LibraryFixture>
 {
-    private protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private protected static readonly TimeSpan Timeout = Wait.Timeout;
 
     private static int _names;
 
@@ -24,6 +24,8 @@ public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper
     {
         try
         {
+            // An earlier test of any class may have restarted a server.
+            await LibraryFixture.WaitForAllAsync();
             await scenario();
         }
         finally
@@ -47,13 +49,23 @@ public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper
     private protected static async Task<ConnectionMultiplexer> ConnectAsync(string extraOptions = "") =>
         await ConnectionMultiplexer.ConnectAsync(Configuration + extraOptions);
 
+    /// <summary>
+    /// Connects for a test that kills no server and repeats no command. Its timeouts outlast a loaded machine. With them, a command that is
+    /// queued for a killed server would delay all other tests.
+    /// </summary>
+    private protected static Task<ConnectionMultiplexer> ConnectPatientlyAsync(string options)
+    {
+        var milliseconds = (int)Timeout.TotalMilliseconds;
+        return ConnectionMultiplexer.ConnectAsync($"{options},connectTimeout={milliseconds},asyncTimeout={milliseconds}");
+    }
+
     /// <summary>Returns a name that is unique across tests and test runs.</summary>
     private protected static string NewName(string prefix = "test") =>
         $"{prefix}-{Environment.ProcessId}-{Interlocked.Increment(ref _names)}";
 
     /// <summary>Retries while the condition is false or throws, as applications do during a failover.</summary>
     /// <param name="condition">The condition.</param>
-    /// <param name="timeout">The timeout; null for one minute.</param>
+    /// <param name="timeout">The timeout; null for <see cref="Timeout"/>.</param>
     internal static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? timeout = null)
     {
         var limit = timeout ?? Timeout;
@@ -75,7 +87,7 @@ public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper
         }
     }
 
-    private protected static Task UntilDoneAsync(Func<Task> action) => UntilAsync(async () =>
+    internal static Task UntilDoneAsync(Func<Task> action) => UntilAsync(async () =>
     {
         await action();
         return true;

@@ -116,12 +116,8 @@ public sealed class PublishSubscribeTests(LibraryFixture fixture, ITestOutputHel
             .Values.Single().ToString() == "g$K";
     });
 
-    private static async Task<ConnectionMultiplexer[]> ConnectToEachAsync(string protocol)
-    {
-        await LibraryFixture.WaitForAllAsync();
-        var options = $"protocol={protocol},connectTimeout={(int)Wait.Timeout.TotalMilliseconds}";
-        return await Task.WhenAll(Servers.Select(server => ConnectionMultiplexer.ConnectAsync($"{server},{options}")));
-    }
+    private static Task<ConnectionMultiplexer[]> ConnectToEachAsync(string protocol) =>
+        Task.WhenAll(Servers.Select(server => ConnectPatientlyAsync($"{server},protocol={protocol}")));
 
     private static async Task CloseAsync(ConnectionMultiplexer[] applications)
     {

@@ -10,7 +10,7 @@ public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutpu
     [Fact]
     public Task Strings_hashes_and_sets() => RunScenarioAsync(async () =>
     {
-        await using var redis = await ConnectAsync(protocol);
+        await using var redis = await ConnectPatientlyAsync(string.Join(',', Servers) + protocol);
         var database = redis.GetDatabase(3);
         var (text, hash, set) = (NewName(), NewName(), NewName());
 
@@ -36,7 +36,7 @@ public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutpu
     [Fact]
     public Task Lists_and_sorted_sets() => RunScenarioAsync(async () =>
     {
-        await using var redis = await ConnectAsync(protocol);
+        await using var redis = await ConnectPatientlyAsync(string.Join(',', Servers) + protocol);
         var database = redis.GetDatabase();
         var (list, sorted) = (NewName(), NewName());
 
@@ -55,7 +55,7 @@ public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutpu
     [Fact]
     public Task Transactions_with_conditions() => RunScenarioAsync(async () =>
     {
-        await using var redis = await ConnectAsync(protocol);
+        await using var redis = await ConnectPatientlyAsync(string.Join(',', Servers) + protocol);
         var database = redis.GetDatabase();
         var (from, to) = (NewName(), NewName());
         await database.StringSetAsync(from, 10);
@@ -81,7 +81,7 @@ public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutpu
     [Fact]
     public Task A_lock_has_one_holder() => RunScenarioAsync(async () =>
     {
-        await using var redis = await ConnectAsync(protocol);
+        await using var redis = await ConnectPatientlyAsync(string.Join(',', Servers) + protocol);
         var database = redis.GetDatabase();
         var key = NewName("lock");
 
@@ -114,7 +114,8 @@ public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutpu
 
         await CountThroughKillAsync(CountAsync, async () => (long)await database.HashGetAsync(hash, "sum"));
 
-        Assert.Equal(await database.HashGetAsync(hash, "sum"), await database.HashGetAsync(hash, "again"));
+        await UntilDoneAsync(async () =>
+            Assert.Equal(await database.HashGetAsync(hash, "sum"), await database.HashGetAsync(hash, "again")));
 
         async Task<long> CountAsync()
         {

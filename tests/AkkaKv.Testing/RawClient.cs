@@ -70,7 +70,7 @@ internal sealed class RawClient : IDisposable
     {
         try
         {
-            using var client = new RawClient(endpoint);
+            using var client = new RawClient(endpoint, timeout: Wait.Timeout);
             return client.Ask(command)[0];
         }
         catch (Exception e) when (e is SocketException or IOException)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Event;
 
 namespace AkkaKv.Actors;
 
@@ -31,10 +32,13 @@ internal sealed class SeniorityActor(IActorRef leader, string role, int servers)
         if (message is not ClusterEvent.IMemberEvent { Member: var member } || !member.HasRole(role))
             return;
 
+        var countBefore = _members.Count;
         if (member.Status == MemberStatus.Up)
             _members[member.UniqueAddress] = member;
         else
             _members.Remove(member.UniqueAddress);
+        if (_members.Count != countBefore)
+            Context.GetLogger().Info("Servers that are up in the Akka.NET cluster: {0}", _members.Count);
         var rank = _members.TryGetValue(_cluster.SelfUniqueAddress, out var self)
             ? _members.Values.Count(other => other.IsOlderThan(self))
             : servers;

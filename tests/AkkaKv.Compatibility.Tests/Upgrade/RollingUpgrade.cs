@@ -7,6 +7,7 @@ namespace AkkaKv.Compatibility.Tests.Upgrade;
 internal sealed class RollingUpgrade : IDisposable
 {
     private const int IncrementsPerStep = 100;
+    private const int LeaderKillsMax = 10;
 
     private static readonly int[] Ids = [1, 2, 3];
 
@@ -44,8 +45,7 @@ internal sealed class RollingUpgrade : IDisposable
         Upgrade(order[0]);
         KillLeader();
         Upgrade(order[1]);
-        do KillLeader();
-        while (_cluster[Leader()].Build == release);
+        KillLeadersUntilNewBuildLeads();
         RunCorpus(order[2]);
         Assert.Equal(releasedLevel, Level());
 
@@ -88,6 +88,17 @@ internal sealed class RollingUpgrade : IDisposable
         _cluster[id].Ask("BGREWRITEAOF");
         Wait.For(() => _cluster[id].Process.WaitForOutputAsync("The requested snapshot is written"));
         Assert.Equal(isCheckpoint, Directory.GetFiles(_cluster[id].DataDirectory, "data-*").Length > 0);
+    }
+
+    private void KillLeadersUntilNewBuildLeads()
+    {
+        for (var kill = 0; kill < LeaderKillsMax; kill++)
+        {
+            KillLeader();
+            if (_cluster[Leader()].Build == ServerBuild.Current) return;
+        }
+
+        Assert.Fail($"The old server leads after each of {LeaderKillsMax} kills.");
     }
 
     private void KillLeader()

@@ -12,7 +12,6 @@ internal readonly record struct Stalls(TimeSpan Write, TimeSpan Read);
 internal sealed class StallProbe : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<int, (ClientTracker Write, ClientTracker Read)> _trackers = [];
@@ -89,7 +88,7 @@ internal sealed class StallProbe : IAsyncDisposable
 
     private async Task RunAsync(ServerUnderTest server, ClientTracker tracker, Func<int, string[]> command)
     {
-        using var client = server.NewClient(Timeout);
+        using var client = server.NewClient(FaultCluster.Timeout);
         for (var sequence = 0; !_stop.IsCancellationRequested; sequence++)
         {
             var outcome = await client.ExecuteAsync(command(sequence));

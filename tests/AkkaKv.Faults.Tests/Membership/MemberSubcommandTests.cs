@@ -1,22 +1,14 @@
-using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Processes;
-using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Membership;
 
-/// <summary>Tests rules M1 to M10 and the <c>member</c> subcommands with real servers.</summary>
-public sealed class MemberSubcommandTests(ITestOutputHelper output)
+/// <summary>Tests a read replica and the <c>member</c> subcommands with real servers.</summary>
+public sealed class MemberSubcommandTests
 {
-    [HeavyTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Cluster_grows_to_five_and_ends_on_three_new_servers_without_losing_or_doubling_a_write(bool killsLeader) =>
-        MembershipJourney.RunAsync(killsLeader, release: null, Pace.OfTests, output.WriteLine);
-
     [Fact]
     public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()
     {
-        using var cluster = new ProcessCluster(2, options: new() { Configured = 1 });
+        using var cluster = new ProcessCluster(2, Patience.Leader, new() { Configured = 1 });
         string[] servers = ["--servers", cluster[1].Address];
         string[] add = ["member", "add", "2", .. cluster[2].AddressOptions, "--read-replica", .. servers];
         cluster[1].Start();

@@ -14,7 +14,7 @@ internal sealed class FaultCluster : ProcessCluster
 {
     public const int ServerCount = 3;
 
-    /// <summary>The time in which servers must have recovered from a fault.</summary>
+    /// <summary>The time in which servers must have recovered from a fault. It exceeds their <c>request-timeout</c>.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Enough for a few log segments and a snapshot, and small enough to fill quickly.</summary>

@@ -30,9 +30,9 @@ internal static class ServerExtensions
 
         async Task<MemberListing?> FindAsync()
         {
-            foreach (var server in cluster.Servers.Where(static server => server.IsRunning))
+            foreach (var server in cluster.Servers.Where(static server => server is { IsRunning: true, IsFrozen: false }))
             {
-                using var client = server.NewClient(TimeSpan.FromSeconds(1));
+                using var client = server.NewClient(FaultCluster.Timeout);
                 if (await client.ExecuteAsync("MEMBER", "LIST") is { IsDone: true } outcome
                     && MemberListing.Parse(outcome.Reply!) is { IsReady: true } listing && condition(listing))
                 {

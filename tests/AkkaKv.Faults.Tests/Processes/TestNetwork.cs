@@ -8,12 +8,18 @@ namespace AkkaKv.Faults.Tests.Processes;
 internal sealed class TestNetwork : IDisposable
 {
     private const string UnusedMacAddress = "02:00:00:00:de:ad";
+    private const int BridgeHost = 14;
 
-    private readonly string _name = $"kv{Environment.ProcessId % 10_000}";
+    private static int _created;
+
+    /// <summary>The networks of one process divide a /24 subnet into 16 blocks.</summary>
+    private readonly int _block = Interlocked.Increment(ref _created) % 16;
     private readonly string _subnet = $"10.{200 + (Environment.ProcessId % 50)}.{Environment.ProcessId / 50 % 250}";
+    private readonly HashSet<(int From, int To)> _cuts = [];
+    private readonly string _name;
     private readonly int _servers;
 
-    private TestNetwork(int servers) => _servers = servers;
+    private TestNetwork(int servers) => (_servers, _name) = (servers, $"kv{Environment.ProcessId % 10_000}-{_block:x}");
 
     /// <summary>Creates the network.</summary>
     /// <returns>Null, with a reason, if the machine does not allow it.</returns>
@@ -42,11 +48,14 @@ internal sealed class TestNetwork : IDisposable
 
     public string Namespace(int server) => $"{_name}n{server}";
 
-    public string Address(int server) => $"{_subnet}.{server}";
+    public string Address(int server) => $"{_subnet}.{(16 * _block) + server}";
 
     /// <summary>Drops all packets from server <paramref name="from"/> to server <paramref name="to"/>.</summary>
-    public void Cut(int from, int to) =>
+    public void Cut(int from, int to)
+    {
         Ip($"-n {Namespace(from)} neigh replace {Address(to)} lladdr {UnusedMacAddress} dev eth0 nud permanent");
+        _cuts.Add((from, to));
+    }
 
     /// <summary>Drops all packets between one server and the others.</summary>
     public void Isolate(int server)
@@ -61,12 +70,10 @@ internal sealed class TestNetwork : IDisposable
     /// <summary>Restores every link.</summary>
     public void Heal()
     {
-        for (var from = 1; from <= _servers; from++)
-        {
-            // `neigh flush` skips permanent entries, so each one is deleted explicitly. Most do not exist.
-            for (var to = 1; to <= _servers; to++)
-                ChildProcess.TryRun("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
-        }
+        // `neigh flush` skips permanent entries, so each one is deleted explicitly.
+        foreach (var (from, to) in _cuts)
+            Ip($"-n {Namespace(from)} neigh del {Address(to)} dev eth0");
+        _cuts.Clear();
     }
 
     public void Dispose()
@@ -79,14 +86,14 @@ internal sealed class TestNetwork : IDisposable
     private IEnumerable<string> Commands()
     {
         yield return $"link add {_name}br type bridge";
-        yield return $"addr add {_subnet}.254/24 dev {_name}br";
+        yield return $"addr add {Address(BridgeHost)}/28 dev {_name}br";
         yield return $"link set {_name}br up";
         for (var server = 1; server <= _servers; server++)
         {
             yield return $"netns add {Namespace(server)}";
             yield return $"link add {_name}v{server} type veth peer name eth0 netns {Namespace(server)}";
             yield return $"link set {_name}v{server} master {_name}br up";
-            yield return $"-n {Namespace(server)} addr add {Address(server)}/24 dev eth0";
+            yield return $"-n {Namespace(server)} addr add {Address(server)}/28 dev eth0";
             yield return $"-n {Namespace(server)} link set lo up";
             yield return $"-n {Namespace(server)} link set eth0 up";
         }

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
+[Collection(ClusterGroup.Name)]
 public sealed class ChangeStreamFailoverTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     /// <summary>The elements in the change stream must equal the list: none missing, duplicated or reordered.</summary>

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>Tests <c>count-received = on</c>, with which a lease holder acknowledges entries before they reach its disk.</summary>
+[Collection(nameof(Alone))]
 public sealed class CountReceivedTests(ITestOutputHelper output)
 {
     [HeavyFact]

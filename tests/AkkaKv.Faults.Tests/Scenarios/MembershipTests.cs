@@ -12,15 +12,10 @@ public sealed class MembershipTests
     [Fact]
     public async Task Leader_returns_to_the_singleton_and_a_downed_server_keeps_its_clients()
     {
-        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "down-after = 500ms"));
+        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: $"down-after = 500ms, {Patience.Requests}"));
 
         // A restarted server replaces its previous member, which moves the singleton.
-        var first = await LeaderUnderSingletonAsync(cluster, starts: 1);
-        await Wait.UntilAsync(() => cluster.Servers.All(server => Count(server, Joined) == 1));
-
-        // Members that lose their seed before gossip has introduced them form separate clusters, and the singleton may then end anywhere.
-        // No log line shows that, so the test leaves time for six rounds.
-        await Task.Delay(TimeSpan.FromSeconds(3));
+        var first = await cluster.SettledLeaderAsync();
         first.Kill();
         await cluster.HealAsync();
         var second = await LeaderUnderSingletonAsync(cluster, starts: 2);
@@ -42,20 +37,16 @@ public sealed class MembershipTests
         Assert.Equal(1, Count(second, "Recovered "));
     }
 
-    /// <summary>
-    /// Waits until the singleton has started a number of times, and the server of its latest start leads. It may start twice: members that
-    /// lose their seed before they know each other each form a cluster, and those merge later.
-    /// </summary>
+    /// <summary>Waits until the singleton has started a number of times, and the server of its latest start leads.</summary>
     private static async Task<ServerUnderTest> LeaderUnderSingletonAsync(FaultCluster cluster, int starts)
     {
         await Wait.UntilAsync(() => CountStarts(cluster) >= starts);
-        ServerUnderTest? host = null;
-        await Wait.UntilAsync(() => (host = LatestHost()).IsLeaderAsync());
-        return host!;
+        var leader = await cluster.SettledLeaderAsync();
 
         // Log lines begin with their time.
-        ServerUnderTest LatestHost() =>
-            cluster.Servers.MaxBy(static server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
+        var host = cluster.Servers.MaxBy(static server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal);
+        Assert.Same(host, leader);
+        return leader;
     }
 
     private static int CountStarts(FaultCluster cluster) => cluster.Servers.Sum(static server => Count(server, SingletonStarted));

@@ -5,26 +5,23 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>Tests rule R22 with real servers. Most of the time goes into starting servers.</summary>
 public sealed class MixedVersionTests
 {
-    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(15);
-
     [Fact]
     public async Task Mixed_versions_serve_under_either_leader_and_new_commands_work_once_all_are_upgraded()
     {
-        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(IsMixed: true));
+        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: Patience.Requests, IsMixed: true));
         var upgraded = cluster.Servers[0];
-        var first = await cluster.LeaderAsync();
+        var first = await cluster.SettledLeaderAsync();
         await CheckMixedAsync(cluster, "first");
 
         // The oldest member leads, so restarting the leader moves the leadership. Repeat until the other version leads.
-        ServerUnderTest second;
-        do
-        {
-            var leader = await cluster.LeaderAsync();
-            Assert.Equal(0, await leader.StopAsync(FaultCluster.Timeout));
-            await cluster.HealAsync();
-            second = await cluster.LeaderAsync();
-        }
-        while (second.IsNextVersion == first.IsNextVersion);
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await (await cluster.SettledLeaderAsync()).StopCleanlyAsync();
+                await cluster.HealAsync();
+                return (await cluster.SettledLeaderAsync()).IsNextVersion != first.IsNextVersion;
+            },
+            "the other version leads");
         await CheckMixedAsync(cluster, "second");
 
         foreach (var server in cluster.Others(upgraded))
@@ -37,9 +34,8 @@ public sealed class MixedVersionTests
 
         foreach (var server in cluster.Servers)
         {
-            var outcome = await ExecuteAsync(server, "NOVELTY", "k", $"{server.Id}");
-            while (outcome.Prefix == "TRYAGAIN")
-                outcome = await ExecuteAsync(server, "NOVELTY", "k", $"{server.Id}");
+            Outcome outcome = null!;
+            await Wait.UntilAsync(async () => (outcome = await ExecuteAsync(server, "NOVELTY", "k", $"{server.Id}")).Prefix != "TRYAGAIN");
             Assert.True(outcome.IsDone, $"{outcome}");
         }
 
@@ -64,7 +60,7 @@ public sealed class MixedVersionTests
 
     private static async Task<Outcome> ExecuteAsync(ServerUnderTest server, params string[] command)
     {
-        using var client = server.NewClient(ClientTimeout);
+        using var client = server.NewClient(FaultCluster.Timeout);
         return await client.ExecuteAsync(command);
     }
 }

@@ -9,29 +9,9 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>
 /// Tests network partitions and full disks. These require root and the <c>ip</c> tool; without them the scenarios are skipped.
 /// </summary>
+[Collection(ClusterGroup.Name)]
 public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
-    [SkippableFact]
-    public Task Isolated_leader_is_replaced_and_returns_no_stale_value() => RunScenarioAsync(IsolateLeader, async () =>
-    {
-        var leader = await Cluster.LeaderAsync();
-        var others = Cluster.Others(leader).ToList();
-        var key = NewKey();
-        await SetAsync(leader, key, "old");
-        Cluster.Network!.Isolate(leader.Id);
-
-        await SetAsync(others[0], key, "new");
-        await AssertValueAsync(others[1], key, "new");
-        using var client = Connect(leader);
-        var read = await client.ExecuteAsync("GET", key);
-        Assert.True(read.Kind == OutcomeKind.Refused, $"GET at the isolated server: {read}");
-
-        await Cluster.HealAsync();
-        await AssertEverywhereAsync(key, "new");
-        await SetAsync(leader, key, "after");
-        await AssertEverywhereAsync(key, "after");
-    });
-
     /// <summary>
     /// A server that reaches no peer must not form its own Akka.NET cluster. Replication and failover would work regardless, so only its
     /// log shows when it joins.

@@ -1,9 +1,11 @@
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
+using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
+[Collection(ClusterGroup.Name)]
 public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     [Fact]
@@ -53,7 +55,7 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
         foreach (var server in Cluster.Servers)
         {
             probe.Reset();
-            Assert.Equal(0, await server.StopAsync(TimeSpan.FromSeconds(30)));
+            Assert.Equal(0, await server.StopAsync(FaultCluster.Timeout));
             server.Start();
             await Cluster.WaitUntilReadyAsync();
             Assert.Equal(0, probe.Failures(Cluster.Others(server)));

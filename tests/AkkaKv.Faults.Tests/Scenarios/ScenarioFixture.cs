@@ -2,25 +2,26 @@ using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
 
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
-
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>
-/// The cluster that all scenarios share. It is healed before and after each scenario. If the machine allows it, its network can be
+/// A cluster that scenarios share. It is healed before and after each scenario. If the machine allows it, its network can be
 /// partitioned and two servers have small disks; the first server always uses a real disk.
 /// </summary>
-public sealed class ScenarioFixture : IAsyncLifetime
+public class ScenarioFixture : IAsyncLifetime
 {
+    /// <summary>Additional HOCON for the section <c>akkakv</c>.</summary>
+    protected virtual string Settings => Patience.Requests;
+
     internal FaultCluster Cluster { get; private set; } = null!;
 
     public async Task InitializeAsync() =>
-        Cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Network: true, SmallDisks: 2));
+        Cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Network: true, SmallDisks: 2, Settings));
 
     public Task DisposeAsync() => Task.Run(Cluster.Dispose);
 }
 
-/// <summary>The xUnit collection of the scenarios that share one cluster.</summary>
+/// <summary>The xUnit collection of the scenarios that share the ordinary cluster.</summary>
 [CollectionDefinition(Name)]
 public sealed class ClusterGroup : ICollectionFixture<ScenarioFixture>
 {
@@ -28,13 +29,9 @@ public sealed class ClusterGroup : ICollectionFixture<ScenarioFixture>
 }
 
 /// <summary>The base class of fault scenarios.</summary>
-[Collection(ClusterGroup.Name)]
 public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper output)
 {
-    /// <summary>
-    /// Longer than the servers' <c>request-timeout</c>, so that a client receives the server's error instead of timing out.
-    /// </summary>
-    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(15);
+    private protected const int ExitDamaged = 3;
 
     private static int _keys;
 
@@ -56,7 +53,7 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
         return RunScenarioAsync(scenario);
     }
 
-    private protected static KvClient Connect(ServerUnderTest server) => server.NewClient(ClientTimeout);
+    private protected static KvClient Connect(ServerUnderTest server) => server.NewClient(FaultCluster.Timeout);
 
     /// <summary>Returns a key that no other scenario uses.</summary>
     private protected static string NewKey() => $"scenario-{Interlocked.Increment(ref _keys)}";

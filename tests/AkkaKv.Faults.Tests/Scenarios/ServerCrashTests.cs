@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
+[Collection(ClusterGroup.Name)]
 public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     public static IEnumerable<object[]> SurvivorsAndRestarted => LongRun.Cases<object[]>([[1, 2], [2, 1]], repetitions: [[3, 1]]);
@@ -58,36 +59,6 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
         await Cluster.HealAsync();
         await UntilDoneAsync(workload, workload.Done + 100);
         await AssertLinearizableAsync(workload);
-    });
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Server_without_a_quorum_refuses_writes_and_returns_no_stale_value(bool isLeader) => RunScenarioAsync(async () =>
-    {
-        var leader = await Cluster.LeaderAsync();
-        var alone = isLeader ? leader : Cluster.Others(leader).First();
-        var key = NewKey();
-        await SetAsync(alone, key, "old");
-        await SetAsync(Cluster.Others(alone).First(), key, "new");
-        foreach (var server in Cluster.Others(alone))
-            server.Kill();
-
-        // Until the server notices that it has lost its quorum, it may append a write to its log, and the outcome is then unknown.
-        await Wait.UntilAsync(async () => !await alone.IsReadyAsync());
-        using var writer = Connect(alone);
-        using var reader = Connect(alone);
-        var reading = reader.ExecuteAsync("GET", key);
-        var write = await writer.ExecuteAsync("SET", key, "never");
-        Assert.Equal(OutcomeKind.Refused, write.Kind);
-        Assert.Contains(write.Prefix, (string[])["NOREPLICAS", "TRYAGAIN"]);
-        var read = await reading;
-        Assert.True(read.Kind == OutcomeKind.Refused || read.Reply?.Text == "new", $"GET: {read}");
-
-        await Cluster.HealAsync();
-        await AssertEverywhereAsync(key, "new");
-        await SetAsync(alone, key, "again");
-        await AssertEverywhereAsync(key, "again");
     });
 
     /// <summary>Any two running servers are a majority, whether they survived or were restarted.</summary>

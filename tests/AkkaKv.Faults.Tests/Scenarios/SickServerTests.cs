@@ -9,6 +9,7 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// One server is sick but keeps running. While the fault lasts, the clients of the healthy servers make progress without errors, and the
 /// history of the clients of all servers is linearizable.
 /// </summary>
+[Collection(ClusterGroup.Name)]
 public sealed class SickServerTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     /// <summary>The writes and reads that each healthy server must complete during the fault. They span several leases.</summary>
@@ -46,9 +47,9 @@ public sealed class SickServerTests(ScenarioFixture fixture, ITestOutputHelper o
             probe.Reset();
         }
 
+        await Wait.UntilAsync(() => hasTakenEffect(victim), "the fault has an effect");
         await probe.WaitForProgressAsync(healthy, RequestsDuringFault);
         Output.WriteLine($"Longest stalls: {probe.Longest(healthy)}");
-        Assert.True(hasTakenEffect(victim), "The fault has had no effect.");
         Assert.Equal(0, probe.Failures(healthy));
 
         await Cluster.HealAsync();

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Shards;
 
+[Collection(nameof(Alone))]
 public sealed class ShardJourneyTests(ITestOutputHelper output)
 {
     [HeavyFact]

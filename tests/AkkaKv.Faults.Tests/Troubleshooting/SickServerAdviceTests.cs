@@ -35,7 +35,7 @@ public sealed class SickServerAdviceTests
 
     private static async Task DamageSnapshotAsync()
     {
-        using var cluster = new ProcessCluster(1);
+        using var cluster = new ProcessCluster(1, Patience.SingleServer);
         var (person, server) = await StartAsync(cluster);
         using var client = Operator.LogIn(server);
         server.Disk.Delay(1);

@@ -7,6 +7,7 @@ using AkkaKv.Gateway.Health;
 namespace AkkaKv.Faults.Tests.Troubleshooting;
 
 /// <summary>Brings real servers into every condition of docs/troubleshoot.md, and out of it by the advice that they print.</summary>
+[Collection(nameof(Alone))]
 public sealed class TroubleshootingTests : IDisposable
 {
     /// <summary>The walks, by the conditions that they pass on their way to a healthy store.</summary>

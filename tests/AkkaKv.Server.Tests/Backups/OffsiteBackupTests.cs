@@ -10,6 +10,7 @@ using Amazon.S3.Model;
 namespace AkkaKv.Server.Tests.Backups;
 
 /// <summary>The steps share one server process.</summary>
+[Collection(nameof(Alone))]
 public sealed partial class OffsiteBackupTests : ProcessTestBase
 {
     private const string Series = "s3://bucket/daily/";

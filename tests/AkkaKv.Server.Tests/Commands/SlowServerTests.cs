@@ -59,7 +59,7 @@ public sealed class SlowServerTests
 
     private static async Task<Socket> AnswerAsync(TcpListener listener)
     {
-        var socket = await listener.AcceptSocketAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        var socket = await listener.AcceptSocketAsync().WaitAsync(Wait.Timeout);
         await socket.SendAsync("+OK\r\n"u8.ToArray());
         return socket;
     }

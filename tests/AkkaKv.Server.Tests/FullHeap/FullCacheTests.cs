@@ -4,6 +4,7 @@ using AkkaKv.Server.Tests.Processes;
 namespace AkkaKv.Server.Tests.FullHeap;
 
 /// <summary>A server whose data fills as much of a limited heap as it may by default.</summary>
+[Collection(nameof(Alone))]
 public sealed class FullCacheTests : ProcessTestBase
 {
     private const int HeapBytes = 384 << 20;

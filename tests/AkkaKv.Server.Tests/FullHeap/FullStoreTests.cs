@@ -9,6 +9,7 @@ namespace AkkaKv.Server.Tests.FullHeap;
 /// run has one server and a few cases. The long run has three servers, and sends every case of the command table on both heaps,
 /// and on the small one with tiering.
 /// </summary>
+[Collection(nameof(Alone))]
 public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
 {
     private const int TinyHeap = 160;

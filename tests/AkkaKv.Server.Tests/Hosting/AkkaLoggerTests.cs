@@ -39,7 +39,7 @@ public sealed class AkkaLoggerTests
     {
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
 
-        public Task<string> NextAsync() => _lines.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        public Task<string> NextAsync() => _lines.Reader.ReadAsync().AsTask().WaitAsync(Wait.Timeout);
 
         public ILogger CreateLogger(string categoryName) => new CapturingLogger(categoryName, _lines.Writer);
 

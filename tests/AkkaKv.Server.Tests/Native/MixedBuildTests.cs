@@ -24,10 +24,10 @@ public sealed class MixedBuildTests : NativeTestBase
     public async Task Native_build_and_JIT_give_the_same_replies_and_checksums(int jitServer)
     {
         // Some of the programs end only with their budget.
-        var cluster = NewCluster(3, "request-timeout = 60s, max-value-size = 128KiB, max-command-time = 50ms");
+        var cluster = NewCluster(3, "max-value-size = 128KiB, max-command-time = 50ms");
         cluster[jitServer].Build = ServerBuild.BesideTests;
         await cluster.StartAllAsync();
-        await WaitForAkkaClusterAsync(cluster);
+        await cluster.SettledLeaderAsync();
         await cluster[2].ExpectAsync("FT.SUGADD ready level 1", ":1"); // The feature level has been raised.
         using (RawClient native = cluster[2].Connect(), jit = cluster[jitServer].Connect())
         {

@@ -105,7 +105,7 @@ public sealed class NativeExecutableTests : NativeTestBase
         File.AppendAllText(cluster.ConfigFile, $"akka {{\n{akka}\n}}\n");
 
         await cluster.StartAllAsync();
-        await WaitForAkkaClusterAsync(cluster);
+        await cluster.SettledLeaderAsync();
 
         Assert.All(cluster.Servers, static server => Assert.Empty(server.LogLinesWith("Exception")));
     }

@@ -1,11 +1,13 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AkkaKv.Server.Hosting;
+using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Native;
 
 /// <summary>Observes the effect of the settings in <c>AkkaKv.Server.csproj</c>. The native runtime ignores what it does not know.</summary>
+[Collection(nameof(Alone))]
 public sealed class RuntimeSettingsTests : NativeTestBase
 {
     private const long MiB = 1 << 20;

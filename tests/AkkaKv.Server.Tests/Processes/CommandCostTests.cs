@@ -8,6 +8,7 @@ namespace AkkaKv.Server.Tests.Processes;
 /// Counts what GET and SET cost a real server, so that a feature cannot slow them down unnoticed. One client waits for each pipeline, which
 /// makes the counts independent of the machine's speed. Raise a limit only together with new measurements of the benchmark.
 /// </summary>
+[Collection(nameof(Alone))]
 public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
 {
     /// <summary>The server's background work adds to some rounds, so one within the budget suffices.</summary>

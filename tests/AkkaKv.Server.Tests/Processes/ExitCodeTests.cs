@@ -67,8 +67,7 @@ public sealed class ExitCodeTests : ProcessTestBase
     [Fact]
     public async Task Server_stops_with_0_and_refuses_damaged_or_foreign_data()
     {
-        // The checks expect a ready and healthy server, which it is not after a pause or an fsync that outlasts its lease.
-        var server = NewCluster(1, "lease = 10s")[1];
+        var server = NewCluster(1)[1];
         var program = Start(server.Arguments); // Unlike the servers of a cluster, it has no supervisor.
         using var http = new HttpClient { BaseAddress = server.UriOf("") };
         await program.EventuallyAsync(async () => await http.TryGetStringAsync(server.UriOf("readyz")) is not null, "the server is ready");

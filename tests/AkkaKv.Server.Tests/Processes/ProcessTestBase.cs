@@ -3,7 +3,6 @@ using AkkaKv.Transfer;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>The base class of tests that run the real program. It ends their processes and deletes their files.</summary>
-[Collection(nameof(RealProcesses))]
 public abstract class ProcessTestBase : IDisposable
 {
     private readonly Stack<IDisposable> _owned = [];
@@ -41,8 +40,12 @@ public abstract class ProcessTestBase : IDisposable
     private protected ChildProcess Start(string[] arguments, Dictionary<string, string>? environment = null) =>
         Own(ServerBuild.Current.Start(arguments, environment));
 
-    private protected ProcessCluster NewCluster(int size, string settings = "", string host = "127.0.0.1") =>
-        Own(new ProcessCluster(size, $"bootstrap-delay = 0s\n{settings}", new() { HostOf = _ => host }));
+    /// <summary>Prepares servers that bootstrap at once, and have <see cref="Patience"/>.</summary>
+    private protected ProcessCluster NewCluster(int size, string settings = "", string host = "127.0.0.1")
+    {
+        var common = $"{ProcessClusterOptions.SmallLog}, bootstrap-delay = 0s, {(size == 1 ? Patience.SingleServer : Patience.Requests)}";
+        return Own(new ProcessCluster(size, settings, new() { BaseSettings = common, HostOf = _ => host }));
+    }
 
     /// <summary>Starts a store of one server, and waits until it is ready.</summary>
     private protected async Task<ServerUnderTest> StartServerAsync(string settings = "")

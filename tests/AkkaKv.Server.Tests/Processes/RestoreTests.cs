@@ -23,7 +23,7 @@ public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
     {
         const int Keys = 20_000;
         await StartAsync(servers: 3);
-        var leader = Enumerable.Range(0, 3).Single(i => Send(i, "INFO", "all").Contains("state:leader", StringComparison.Ordinal));
+        var leader = (await _cluster.LeaderAsync()).Id - 1;
         var survivor = (leader + 1) % 3;
         Send(survivor, "SET", "old", "1");
 

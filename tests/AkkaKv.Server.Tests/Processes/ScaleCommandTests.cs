@@ -153,7 +153,7 @@ public sealed class ScaleCommandTests : ProcessTestBase
               }]
               join = ["{{HostOf(shard, 1)}}:{{_ports.Client}}", "{{HostOf(shard, 2)}}:{{_ports.Client}}"]
               redis-cluster = {{(shard == 0 ? "on" : "shard")}}
-              {{new ProcessClusterOptions().BaseSettings}}
+              {{ProcessClusterOptions.SmallLog}}, {{Patience.Requests}}
             }
             """);
         string[] deployment = shard == 0 ? [] : ["--deployment", $"{HostOf(0, 1)}:{_ports.Client}"];

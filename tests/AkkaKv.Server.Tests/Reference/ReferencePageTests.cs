@@ -1,8 +1,5 @@
-using AkkaKv.Server.Tests.Processes;
-
 namespace AkkaKv.Server.Tests.Reference;
 
-[Collection(nameof(RealProcesses))]
 public sealed class ReferencePageTests
 {
     [Fact]

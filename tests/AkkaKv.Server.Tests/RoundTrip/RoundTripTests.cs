@@ -10,7 +10,8 @@ public sealed class RoundTripTests : ProcessTestBase
     public async Task Content_is_equal_after_backup_and_restore_and_after_export_and_replay(int seed)
     {
         var settings = $"max-value-size = {RandomDataset.ValueBytesMax}";
-        var (sourceServer, targetServer) = (await StartServerAsync(settings), await StartServerAsync(settings));
+        var servers = await Task.WhenAll(StartServerAsync(settings), StartServerAsync(settings));
+        var (sourceServer, targetServer) = (servers[0], servers[1]);
         using RawClient source = StoreContent.Connect(sourceServer), target = StoreContent.Connect(targetServer);
         var dataset = new RandomDataset(seed);
         var scripts = StoreContent.Fill(source, [.. dataset.Small(), .. dataset.Large(), .. dataset.Indexes()]);

@@ -14,7 +14,7 @@ internal sealed class TransferStore : IDisposable
 
     public TransferStore(bool isClusterMode)
     {
-        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}");
+        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}, {Patience.SingleServer}");
         _connection = Server.ConnectConsole();
         Server.Start();
     }

@@ -3,11 +3,14 @@ namespace AkkaKv.Testing;
 /// <summary>The less common options of a <see cref="ProcessCluster"/>.</summary>
 internal sealed record ProcessClusterOptions
 {
+    /// <summary>Small log segments save the time to preallocate large ones.</summary>
+    public const string SmallLog = "max-value-size = 1MiB, log-segment-size = 8MiB";
+
     /// <summary>The number of servers that the configuration lists; the others can join. Null for all.</summary>
     public int? Configured { get; init; }
 
-    /// <summary>The settings that every configuration begins with. Small log segments save the time to preallocate large ones.</summary>
-    public string BaseSettings { get; init; } = "max-value-size = 1MiB, log-segment-size = 8MiB";
+    /// <summary>The settings that every configuration begins with.</summary>
+    public string BaseSettings { get; init; } = SmallLog;
 
     /// <summary>Returns the IP address of the server with an id.</summary>
     public Func<int, string> HostOf { get; init; } = static _ => "127.0.0.1";
@@ -68,13 +71,33 @@ internal class ProcessCluster : IDisposable
     public Task WaitUntilReadyAsync(TimeSpan? timeout = null) =>
         Task.WhenAll(Servers.Select(server => server.WaitUntilReadyAsync(timeout ?? RecoveryTimeout)));
 
-    /// <summary>Waits for a server that is ready and reports that it is the leader, and returns it.</summary>
+    /// <summary>Waits for a server that is ready and reports that it is the leader, and returns it. It may be replaced at once.</summary>
     public async Task<ServerUnderTest> LeaderAsync()
     {
         ServerUnderTest? leader = null;
         await Wait.UntilAsync(
             async () => (leader = await FindLeaderAsync()) is not null, "a leader is elected", RecoveryTimeout, Wait.HttpInterval);
         return leader!;
+    }
+
+    /// <summary>
+    /// Waits until the running servers know each other as members of the Akka.NET cluster, and the singleton's server leads. Returns that
+    /// server. No hand-over follows, so only a fault or a pause changes the leader: see <see cref="Patience.Leader"/>.
+    /// </summary>
+    public async Task<ServerUnderTest> SettledLeaderAsync()
+    {
+        ServerUnderTest? leader = null;
+        await Wait.UntilAsync(
+            async () => HasFormed() && (leader = await FindLeaderAsync()) is not null
+                && await leader.HasMetricAsync("akkakv_leader_standby 0"),
+            "the Akka.NET cluster has formed, and its singleton leads", interval: Wait.HttpInterval);
+        return leader!;
+
+        bool HasFormed()
+        {
+            var running = Servers.Where(static server => server is { IsRunning: true, IsFrozen: false }).ToList();
+            return running.TrueForAll(server => server.AkkaMembers == running.Count);
+        }
     }
 
     public virtual void Dispose()

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Text;
 
@@ -7,7 +8,7 @@ namespace AkkaKv.Testing;
 /// <summary>One server of a <see cref="ProcessCluster"/>: its data directory, its log file, and its current process.</summary>
 internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, ProcessCluster cluster) : IDisposable
 {
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(1) };
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Wait.Timeout };
 
     private readonly KeptLog _log = new($"server-{id}-port-{ports.Client}");
 
@@ -61,6 +62,11 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
 
     /// <summary>Whether the process is expected to be running: it was started, and the test has not stopped it.</summary>
     public bool ShouldRun { get; private set; }
+
+    /// <summary>The number of servers that the current process knows to be up in the Akka.NET cluster.</summary>
+    public int AkkaMembers => Process.Output.Split("Servers that are up in the Akka.NET cluster: ") is [_, .., var latest]
+        ? int.Parse(latest.Split('\n')[0], CultureInfo.InvariantCulture)
+        : 0;
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the last start.</summary>
     public long StartedAt { get; private set; }

@@ -3,7 +3,7 @@ namespace AkkaKv.Testing;
 /// <summary>One server process for the tests that need only an empty store. They must run one at a time.</summary>
 public class SharedServer : IDisposable
 {
-    private readonly ProcessCluster _cluster = new(1, "bootstrap-delay = 0s, request-timeout = 60s");
+    private readonly ProcessCluster _cluster = new(1, $"bootstrap-delay = 0s, {Patience.SingleServer}");
 
     public SharedServer()
     {
