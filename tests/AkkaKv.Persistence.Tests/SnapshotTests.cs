@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Akka.Persistence;
 using AkkaKv.Hosting;
 
@@ -17,7 +16,8 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
     public async Task Snapshot_may_exceed_the_largest_value_of_the_store(bool isInProcess, int bytes)
     {
         _app = await StartAsync(isInProcess: isInProcess);
-        var state = RandomNumberGenerator.GetBytes(bytes);
+        var state = new byte[bytes];
+        new Random(TestScope.Seed).NextBytes(state);
 
         Assert.IsType<SaveSnapshotSuccess>(await SaveAsync(1, state));
 
