@@ -5,8 +5,8 @@
 //   curl http://127.0.0.1:8003/carts/ada
 //   curl -N 'http://127.0.0.1:8002/events?after=0'
 //
-// Kill any one instance, even with kill -9. Its carts get 503 for 10 to 15 seconds, and then continue on the others with every item
-// that was confirmed. Redis clients can also connect, for example redis-cli -p 7001.
+// Carts get 503 until the cluster has formed. Then kill any one instance, even with kill -9. Its carts get 503 for 10 to 15 seconds, and
+// then continue on the others with every item that was confirmed. Redis clients can also connect: redis-cli -p 7001.
 
 using System.Globalization;
 using Akka.Actor;
@@ -70,6 +70,7 @@ builder.Services.AddAkka(SystemName, akka => akka
             LeaseRetryInterval = TimeSpan.FromSeconds(1),
         }));
 builder.Services.AddKeyValueStore();
+builder.Services.AddSingleton<ClusterFormation>().AddHostedService(services => services.GetRequiredService<ClusterFormation>());
 
 var app = builder.Build();
 app.MapHealthChecks("/healthz");
@@ -96,6 +97,9 @@ return Environment.ExitCode;
 
 async Task<IResult> AskAsync(ICartCommand command)
 {
+    if (!app.Services.GetRequiredService<ClusterFormation>().IsComplete)
+        return Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
+
     try
     {
         var carts = app.Services.GetRequiredService<ActorRegistry>().Get<Cart>();

@@ -1,4 +1,4 @@
-using System.Net.Http.Json;
+using System.Text.Json;
 
 namespace AkkaKv.Sample.Tests;
 
@@ -15,26 +15,11 @@ public sealed class SampleTests : IDisposable
     [Fact]
     public async Task Carts_and_their_events_survive_the_kill_of_the_oldest_node()
     {
-        var servers = _ports.Select((port, i) => $$"""
-            { id = {{i + 1}}, host = "127.0.0.1"
-              cluster-port = {{port[0]}}, stream-port = {{port[1]}}, client-port = {{port[2]}}, http-port = {{port[3]}} }
-            """);
-        var config = _folder.Write("sample.conf", $$"""
-            akkakv {
-              data-directory = "{{_folder.Root}}"
-              max-value-size = 1m
-              log-segment-size = 8m
-              servers = [{{string.Join(',', servers)}}]
-            }
-
-            # A loaded machine must not make the nodes down each other.
-            akka.cluster.failure-detector.acceptable-heartbeat-pause = 8s
-            """);
-        for (var id = 1; id <= 3; id++)
-            _nodes.Add(new([ServerBuild.DotNet, Path.Combine(AppContext.BaseDirectory, "AkkaKv.Sample.dll"), config, $"{id}"]));
+        Start(nodes: 3);
 
         // The first seed node founds the cluster, so it has the shard coordinator and the store's leader, and it gets the first shard.
         await AddToAllAsync(node: 0, "tea");
+        await Task.WhenAll(_nodes.Select(static node => node.WaitForOutputAsync("The cluster has formed with 3 nodes")));
         await AddToAllAsync(node: 1, "tea");
         await AddToAllAsync(node: 2, "milk");
         using var timeout = new CancellationTokenSource(Wait.Timeout);
@@ -46,7 +31,7 @@ public sealed class SampleTests : IDisposable
         await AddToAllAsync(node: 2, "salt");
 
         foreach (var cart in Carts)
-            Assert.Equal(["milk", "rice", "salt", "tea"], (await _http.GetFromJsonAsync<string[]>(At(1, $"carts/{cart}")))!);
+            Assert.Equal(["milk", "rice", "salt", "tea"], await ReadAsync(node: 1, cart));
         string[] items = ["tea", "milk", "rice", "salt"];
         for (var offset = 1; offset <= items.Length * Carts.Length; offset++)
         {
@@ -55,11 +40,61 @@ public sealed class SampleTests : IDisposable
         }
     }
 
+    [HeavyFact]
+    public async Task Carts_are_served_after_a_restart_of_only_two_nodes()
+    {
+        Start(nodes: 3);
+        await AddToAllAsync(node: 2, "tea");
+        _nodes.ForEach(node => node.Dispose());
+        _nodes.Clear();
+
+        Start(nodes: 2);
+
+        await AddToAllAsync(node: 1, "milk");
+        Assert.Equal(["milk", "tea"], await ReadAsync(node: 0, Carts[0]));
+    }
+
     public void Dispose()
     {
         _nodes.ForEach(node => node.Dispose());
         _http.Dispose();
         _folder.Dispose();
+    }
+
+    private void Start(int nodes)
+    {
+        var config = WriteConfiguration();
+        for (var id = 1; id <= nodes; id++)
+            _nodes.Add(new([ServerBuild.DotNet, Path.Combine(AppContext.BaseDirectory, "AkkaKv.Sample.dll"), config, $"{id}"]));
+    }
+
+    private string WriteConfiguration()
+    {
+        var servers = _ports.Select((port, i) => $$"""
+            { id = {{i + 1}}, host = "127.0.0.1"
+              cluster-port = {{port[0]}}, stream-port = {{port[1]}}, client-port = {{port[2]}}, http-port = {{port[3]}} }
+            """);
+        return _folder.Write("sample.conf", $$"""
+            akkakv {
+              data-directory = "{{_folder.Root}}"
+              max-value-size = 1m
+              log-segment-size = 8m
+              {{Patience.Requests}}
+              servers = [{{string.Join(',', servers)}}]
+            }
+
+            # A loaded machine must not make the nodes down each other.
+            akka.cluster.failure-detector.acceptable-heartbeat-pause = 8s
+            """);
+    }
+
+    /// <summary>A cart gets 503 while it moves, and while its node is paused for seconds.</summary>
+    private async Task<string[]> ReadAsync(int node, string cart)
+    {
+        string? items = null;
+        await _nodes[node].EventuallyAsync(
+            async () => (items = await _http.TryGetStringAsync(At(node, $"carts/{cart}"))) is not null, $"the cart of {cart} is read");
+        return JsonSerializer.Deserialize<string[]>(items!)!;
     }
 
     private Uri At(int node, string path) => new($"http://127.0.0.1:{_ports[node][3]}/{path}");
