@@ -131,8 +131,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      # Wine refuses a prefix in a directory of another user.
-      - run: chown -R "$(id -u)" . && .ci/wine
+      - run: git config --global --add safe.directory "$PWD" && .ci/wine
 
   downloads:
     needs: [ci, long, native, upgrade, differential, s3, wine]
