@@ -1,5 +1,6 @@
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
+using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 
@@ -9,12 +10,12 @@ namespace AkkaKv.Server.Tests.Portable;
 /// One pass through the product with the file system and the poller of macOS and Windows. It needs nothing that only Linux has. The choice
 /// of that code applies to the whole process, so no other test runs meanwhile.
 /// </summary>
-[Collection(nameof(SmokeTests))]
+[Collection(nameof(Alone))]
 public sealed class SmokeTests : IDisposable
 {
     private const int Keys = 600;
     private const string Settings =
-        "bootstrap-delay = 0s, request-timeout = 50s, tiering = on, max-memory = 2MiB, max-data = 64MiB, log-retention = 0";
+        $"{Patience.Requests}, bootstrap-delay = 0s, tiering = on, max-memory = 2MiB, max-data = 64MiB, log-retention = 0";
 
     private readonly (bool Files, bool Loops) _wasPortable = (LocalFiles.IsPortable, EventLoop.IsPortable);
     private readonly ProcessCluster _cluster = new(3, Settings);
@@ -153,6 +154,3 @@ public sealed class SmokeTests : IDisposable
         return client.Info(section, field);
     }
 }
-
-[CollectionDefinition(nameof(SmokeTests), DisableParallelization = true)]
-public sealed class SmokeTestsRunAlone;
