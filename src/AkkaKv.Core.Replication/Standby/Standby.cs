@@ -139,6 +139,9 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         if (_handOver.IsDue(answering.Contains(_roster.Voters), now))
             ready.ToLeader(epoch.Leader, new Message.RequestHandOver(epoch, answering));
         InspectOthers();
+
+        // With a long lease, the answers would otherwise be too old to count at the next inspection.
+        NextWake = Instant.Min(NextWake, now + (settings.TakeoverTimeout / 2));
     }
 
     /// <param name="configuration">The hash to send, if it is not that of the known roster.</param>

@@ -1,3 +1,5 @@
+using AkkaKv.Core.Replication;
+
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Standby leaders (R29) and the hand-over to the singleton (R30). Server 1 starts as the leader under the singleton.</summary>
@@ -92,6 +94,21 @@ public sealed class StandbyTests
         _cluster.Servers[0].DiskHangs = false;
         _cluster.Run(8_000);
         Assert.Equal(0, LeaderOf(2));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(30)]
+    public void Standby_hands_over_with_a_long_lease(int seconds)
+    {
+        var cluster = TestCluster.Running(configure: settings => settings with { Lease = TimeSpan.FromSeconds(seconds) });
+        cluster.Servers[0].Leader!.OnSingleton(isHere: false);
+        cluster.Servers[1].StartStandby();
+        cluster.Servers[1].Leader!.OnSingleton(isHere: true);
+
+        cluster.Run((seconds + 5) * 1_000);
+
+        Assert.Equal(LeaderPhase.Leading, cluster.Servers[1].Leader!.Phase);
     }
 
     [Fact]
