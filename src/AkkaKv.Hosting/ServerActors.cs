@@ -186,16 +186,18 @@ internal sealed class ServerActors
         _store.OnRemoved();
     }
 
-    private async Task<Akka.Done> DrainAsync()
-    {
-        await _gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
-        return Akka.Done.Instance;
-    }
+    private Task<Akka.Done> DrainAsync() => AskUnlessStoppedAsync(_gateway, new GatewayMessage.Drain(DrainTimeout));
 
     private async Task<Akka.Done> StopReplicaAsync()
     {
         await _stoodDown.Value.ConfigureAwait(false);
-        await _keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
+        return await AskUnlessStoppedAsync(_keyValue, KeyValueActor.Stop.Instance).ConfigureAwait(false);
+    }
+
+    /// <summary>An actor that a fatal error or an abort has stopped never replies, so its step would last until the timeout.</summary>
+    private static async Task<Akka.Done> AskUnlessStoppedAsync(IActorRef actor, object request)
+    {
+        await Task.WhenAny(actor.Ask(request, StepTimeout), actor.WatchAsync()).Unwrap().ConfigureAwait(false);
         return Akka.Done.Instance;
     }
 }
