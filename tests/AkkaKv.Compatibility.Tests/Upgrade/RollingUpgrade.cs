@@ -174,6 +174,9 @@ internal sealed class RollingUpgrade : IDisposable
 
     private void WaitUntilReady()
     {
+        // A server of 0.1.0 closes its client port for a second if it finds that the others have formed an Akka.NET cluster without it.
+        foreach (var server in _cluster.Servers.Where(static server => server.Build == ServerBuild.Current))
+            server.Process.WaitUntil(() => server.AkkaMembers == Ids.Length, "all servers are in one Akka.NET cluster");
         foreach (var id in Ids) _cluster.WaitUntilReady(id);
     }
 
