@@ -27,7 +27,7 @@ public sealed class RecoveredDataTests : IDisposable
         List<string> indexes;
         using (var before = _cluster.StartAndConnect(ServerBuild.Current))
         {
-            _cluster[1].Process.WaitUntil(() => Recording.RecordingWorkload.FillIndexes(before, "kept"), "the feature level is raised");
+            Assert.True(Recording.RecordingWorkload.FillIndexes(before, "kept"));
             indexes = ContentDump.Indexes(before);
         }
 

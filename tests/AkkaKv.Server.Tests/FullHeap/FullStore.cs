@@ -57,7 +57,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
         foreach (var server in Servers) server.Environment["DOTNET_GCHeapHardLimit"] = $"0x{heap << 20:X}";
         (Items, _padding, Generation) = (0, 0, Generation + 1);
         await _cluster.StartAllAsync(StepTimeout);
-        await First.ExpectAsync("JSON.SET ready $ 1", "+OK"); // The feature level has been raised.
+        await First.ExpectAsync("JSON.SET ready $ 1", "+OK"); // An earlier release is ready before it has its level.
         await Wait.UntilAsync(() => !isTiered || First.Ask("INFO memory")!.Contains("tiering_active:1", StringComparison.Ordinal));
         if (_ballast is not null) await FillAsync(_ballast);
     }

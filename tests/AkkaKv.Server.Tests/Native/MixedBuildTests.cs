@@ -28,7 +28,6 @@ public sealed class MixedBuildTests : NativeTestBase
         cluster[jitServer].Build = ServerBuild.BesideTests;
         await cluster.StartAllAsync();
         await cluster.SettledLeaderAsync();
-        await cluster[2].ExpectAsync("FT.SUGADD ready level 1", ":1"); // The feature level has been raised.
         using (RawClient native = cluster[2].Connect(), jit = cluster[jitServer].Connect())
         {
             foreach (var read in Stems(native).Concat(Distances(native)).Concat(Programs()).Concat(Numbers()))
