@@ -14,8 +14,11 @@ internal sealed class SelectPoller : Poller
     /// </summary>
     private const int PeerCheckMilliseconds = 50;
 
-    /// <summary>The longest single wait. <c>Socket.Select</c> takes its timeout in microseconds as a 32-bit integer.</summary>
-    private const int WaitMillisecondsMax = 1_000_000;
+    /// <summary>
+    /// The longest single wait. A wake-up is a datagram, which a system that is short of buffers may refuse or drop. The loop is woken only
+    /// once for each wait, so without this limit it would then never see another post.
+    /// </summary>
+    private const int WaitMillisecondsMax = 1000;
 
     private readonly Dictionary<Socket, (ulong Key, int Interest)> _sockets = [];
     private readonly List<(ulong Key, int Ready)> _events = [];
@@ -24,6 +27,7 @@ internal sealed class SelectPoller : Poller
     private readonly List<Socket> _failed = [];
     private readonly Dictionary<Socket, int> _ready = [];
     private readonly Socket _wake = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+    private readonly Lock _waking = new();
 
     public SelectPoller()
     {
@@ -83,8 +87,12 @@ internal sealed class SelectPoller : Poller
         return ready;
     }
 
-    /// <summary>The send can fail only while the buffer is full of earlier wake-ups.</summary>
-    public override void Wake() => _wake.Send([1], SocketFlags.None, out _);
+    /// <summary>Wine refuses a non-blocking send while that of another thread has not returned, even if its byte has been read.</summary>
+    public override void Wake()
+    {
+        lock (_waking)
+            _wake.Send([1], SocketFlags.None, out _);
+    }
 
     public override void Dispose() => _wake.Dispose();
 
