@@ -9,7 +9,9 @@ public sealed class BannedApiTests
     [Fact]
     public void Every_banned_API_exists_and_has_a_reason()
     {
-        var runtime = Directory.GetFiles(Path.GetDirectoryName(typeof(object).Assembly.Location)!, "System.*.dll");
+        // Under Wine 8, the search pattern "System.*.dll" matches no file.
+        var runtime = Directory.GetFiles(Path.GetDirectoryName(typeof(object).Assembly.Location)!, "*.dll")
+            .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal));
         var compilation = CSharpCompilation.Create("bans", references: runtime.Select(path => MetadataReference.CreateFromFile(path)));
         var lists = Repository.Files.Where(file => file.Path.Contains("/BannedSymbols.", StringComparison.Ordinal)).ToList();
 
