@@ -1,4 +1,5 @@
-using System.Net.NetworkInformation;
+using System.Net;
+using System.Net.Sockets;
 
 namespace AkkaKv.Testing;
 
@@ -18,26 +19,33 @@ internal static class FreePorts
     /// </summary>
     public static int[] Take(int count)
     {
-        var taken = ListeningPorts();
         var ports = new int[count];
         for (var i = 0; i < count; i++)
         {
             do ports[i] = Random.Shared.Next(First, End);
-            while (!taken.Add(ports[i]) || !TryReserve(ports[i]));
+            while (!TryTake([ports[i]]));
         }
 
         return ports;
     }
 
     /// <summary>Reserves the given ports like <see cref="Take"/>. Returns false if one of them is not free.</summary>
-    public static bool TryTake(IEnumerable<int> ports)
-    {
-        var taken = ListeningPorts();
-        return ports.All(port => taken.Add(port) && TryReserve(port));
-    }
+    public static bool TryTake(IEnumerable<int> ports) => ports.All(static port => TryReserve(port) && CanBind(port));
 
-    private static HashSet<int> ListeningPorts() =>
-        [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
+    /// <summary>Listing all listeners instead takes Linux tens of milliseconds.</summary>
+    private static bool CanBind(int port)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
 
     private static bool TryReserve(int port)
     {
