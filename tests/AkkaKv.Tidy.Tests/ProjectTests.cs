@@ -58,6 +58,7 @@ public sealed partial class ProjectTests
         [
             "AkkaKv.Abstractions", "AkkaKv.Client", "AkkaKv.Hosting", "AkkaKv.Persistence", Akka, "Microsoft.AspNetCore",
             "Microsoft.Extensions",
+            "AkkaKv.Core.Replication", // The public types in the list of members. The sample is no friend of any project.
         ],
     };
 

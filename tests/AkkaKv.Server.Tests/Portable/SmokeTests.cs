@@ -36,6 +36,7 @@ public sealed class SmokeTests : IDisposable
     [Fact]
     public async Task Data_survives_checkpoints_a_kill_and_restores_into_the_cluster_and_into_an_embedded_server()
     {
+        var inheritedEvents = CountInheritedEvents();
         await _cluster.StartAllAsync();
         await Wait.UntilAsync(() => _cluster.Servers.All(static server => Info(server, "memory", "tiering_active") == 1));
         Write(_cluster[1], version: 1);
@@ -43,7 +44,7 @@ public sealed class SmokeTests : IDisposable
         foreach (var server in _cluster.Servers)
         {
             await AssertColdDataAsync(server, version: 1);
-            AssertPortable(server.DataDirectory, server.Process.Id, allowedEvents: 0);
+            AssertPortable(server.DataDirectory, server.Process.Id, allowedEvents: inheritedEvents);
         }
 
         var killed = await _cluster.LeaderAsync();
@@ -109,6 +110,10 @@ public sealed class SmokeTests : IDisposable
     private static int CountEvents(int process) => !OperatingSystem.IsLinux()
         ? 0
         : Directory.GetFiles($"/proc/{process}/fd").Count(static link => new FileInfo(link).LinkTarget == "anon_inode:[eventfd]");
+
+    /// <summary>A tool that runs the tests, such as a profiler, may pass an eventfd on to all processes.</summary>
+    private static int CountInheritedEvents() =>
+        OperatingSystem.IsLinux() ? ChildProcess.TryRun("ls", "-l", "/proc/self/fd").Output.AsSpan().Count("[eventfd]") : 0;
 
     private static async Task CheckpointAsync(IEnumerable<ServerUnderTest> servers)
     {
