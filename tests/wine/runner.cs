@@ -4,14 +4,15 @@
 #:property JsonSerializerIsReflectionEnabledByDefault=true
 #:property ServerGarbageCollection=false
 #:property TieredPGO=false
-// Under Wine 8, the runtime crashes when it frees a dynamic method. The server has this setting in any case.
-#:property DynamicCodeSupport=false
 
 // Runs the tests of an assembly on the runtime that this program is published with. `dotnet test` would need the SDK for Windows.
 // Usage: runner ASSEMBLY [PART-OF-A-NAME...]    The exit code is 0 if a test has passed and none has failed.
 using System.Runtime.Loader;
 using Xunit.Abstractions;
 using Xunit.Sdk;
+
+// Wine 8 overflows the stack when a second exception passes native frames on one thread. An emitted call of a test has no such frames.
+AppContext.SetSwitch("Switch.System.Reflection.ForceEmitInvoke", true);
 
 var path = Path.GetFullPath(args[0]);
 var resolver = new AssemblyDependencyResolver(path);
