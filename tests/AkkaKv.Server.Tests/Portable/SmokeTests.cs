@@ -81,6 +81,13 @@ public sealed class SmokeTests : IDisposable
 
     private void KillAll()
     {
+        // Wine 8 may leak the listener of a process that is killed while it is busy with select, as one is that has just lost a peer.
+        if (OperatingSystem.IsWindows())
+        {
+            foreach (var server in _cluster.Servers)
+                server.Process.SuspendOnWindows();
+        }
+
         foreach (var server in _cluster.Servers)
             server.Kill();
     }

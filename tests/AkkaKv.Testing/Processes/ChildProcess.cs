@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace AkkaKv.Testing;
 
@@ -124,6 +125,10 @@ internal sealed partial class ChildProcess : IDisposable
 
     public void Thaw() => Signal(SigCont);
 
+    /// <summary>Stops all threads of a process that is about to be killed.</summary>
+    [SupportedOSPlatform("windows")]
+    public void SuspendOnWindows() => Assert.Equal(0, SuspendProcess(_process.Handle));
+
     /// <summary>Waits for the process to exit, and for the rest of its output.</summary>
     /// <exception cref="TimeoutException">The process is still running.</exception>
     public async Task<int> ExitCodeAsync(TimeSpan? timeout = null)
@@ -212,4 +217,7 @@ internal sealed partial class ChildProcess : IDisposable
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int SendSignal(int process, int signal);
+
+    [LibraryImport("ntdll", EntryPoint = "NtSuspendProcess")]
+    private static partial int SuspendProcess(nint process);
 }
