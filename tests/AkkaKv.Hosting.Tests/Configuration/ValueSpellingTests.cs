@@ -144,6 +144,7 @@ public sealed class ValueSpellingTests
     [Fact]
     public void Garbled_data_directory_of_an_earlier_release_stays_in_use()
     {
+        Prerequisite.Require(OperatingSystem.IsWindows() ? "Windows allows no line feed in the name of a directory" : null);
         using var folder = new TemporaryFolder();
         Directory.CreateDirectory(folder.At("kv\new"));
 
