@@ -95,6 +95,9 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>The primary (rule R33); null below feature level 6, where the leader's server is the primary.</summary>
         public PrimaryChoice? Primary { get; init; }
+
+        /// <summary>Whether the leader gives a store its first feature level without waiting for all servers (rule R22).</summary>
+        public bool SetsFirstLevel { get; init; }
     }
 
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>

@@ -64,8 +64,8 @@ internal class ProtocolRules
     /// <summary>R24: a starting replica asks the leader where its replay ends. An announced commit index may be outdated.</summary>
     public virtual bool ConfirmsEndOfReplay => true;
 
-    /// <summary>R22: a replica serves only once its store has a feature level, if its build supports one above the initial level.</summary>
-    public virtual bool HasFirstLevel(FeatureLevels levels) => levels.Agreed > FeatureLevel.Initial || levels.Known == FeatureLevel.Initial;
+    /// <summary>R22: a replica serves no client before the first feature level, if its leader is going to set that.</summary>
+    public virtual bool ServesAt(int level, bool leaderSetsFirstLevel) => level > FeatureLevel.Initial || !leaderSetsFirstLevel;
 
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;

@@ -95,7 +95,7 @@ internal sealed class Replica : IReplicaView
         _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin, recovered.HasDiscardedData);
         _proven = new ProvenMembers(settings, recovered.Proven, rules, Ready, clock.Now);
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
-        _leader = new LeaderView(settings, clock, _acceptor);
+        _leader = new LeaderView(settings, rules, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, rules, clock, _log, tracer, _watch, _forwarder, Ready, recovered.State, recovered.Values);
         _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
@@ -278,7 +278,8 @@ internal sealed class Replica : IReplicaView
         : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !_applier.ServiceClock.IsPaused ? Eligibility.Healthy
         : Eligibility.Eligible;
 
-    private bool MayReadLocally => _applier.HasFirstLevel && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled;
+    private bool MayReadLocally =>
+        _leader.AllowsServingAt(State.Level) && !State.IsMetadataOnly && !IsDiverged && !_applier.AreReadsStalled;
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
     private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeWork;

@@ -193,6 +193,9 @@ internal sealed record ReplicationSettings
     /// <summary>The commands that this server's build supports.</summary>
     internal OperationSet Operations { get; init; } = OperationSet.Supported;
 
+    /// <inheritdoc cref="Message.Heartbeat.SetsFirstLevel"/>
+    internal bool SetsFirstLevel => Operations.Level > FeatureLevel.Initial;
+
     /// <summary>
     /// Returns the time that the slowest supported network and disk need for <paramref name="bytes"/>, rounded down to milliseconds.
     /// </summary>

@@ -72,8 +72,9 @@ public sealed class ScenarioTests
         ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
         ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheFloor, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
-        ["an entry does not wait for a repair"] =
-            (TieringScenarios.EachServerHasAnotherDamagedValue, TieringScenarios.Plan, "I11: r0 has a correct state"),
+        ["an entry does not wait for a repair"] = (
+            static driver => TieringScenarios.EachServerHasAnotherDamagedValue(driver, isOneWrite: true), TieringScenarios.Plan,
+            "R38: intact copies"),
         ["withdrawn requests keep waiting"] =
             (CacheScenarios.WaitingClientsDisconnect, CacheScenarios.Plan with { IsCurrentLevel = true }, "R27: a withdrawn"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
@@ -270,8 +271,16 @@ public sealed class ScenarioTests
     public void Broken_rule_for_the_first_feature_level_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
+    public void Upgraded_server_serves_under_a_leader_that_sets_no_first_level() =>
+        Run(Mutant.None, FeatureLevelScenarios.UpgradedFollowerOfAnOldLeader, Plan.ForScenario(3));
+
+    [Fact]
     public void Store_with_data_at_the_initial_level_is_upgraded_by_a_majority() =>
         Run(Mutant.None, FeatureLevelScenarios.UpgradeFromTheInitialLevel, Plan.ForScenario(3));
+
+    [Fact]
+    public void Servers_continue_when_each_of_three_writes_needs_another_damaged_value() => Run(
+        Mutant.None, static driver => TieringScenarios.EachServerHasAnotherDamagedValue(driver, isOneWrite: false), TieringScenarios.Plan);
 
     [Fact]
     public void Standby_that_gets_no_votes_is_caught() => AssertCaught(StandbyMutants.NoVotes);

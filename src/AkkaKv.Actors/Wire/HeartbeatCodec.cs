@@ -5,9 +5,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Encodes heartbeats and their acknowledgements. Each has three extensions, which older builds skip and do not send: the memory limit and
-/// the checksums (rules R27, R25), the health of the replicas (rule R29), and the primary (rule R33). An acknowledgement has a
-/// fourth, for the first feature level (rule R22).
+/// Encodes heartbeats and their acknowledgements. Each has four extensions, which older builds skip and do not send: the memory limit and
+/// the checksums (rules R27, R25), the health of the replicas (rule R29), the primary (rule R33), and the first feature level (rule R22).
 /// </summary>
 internal static class HeartbeatCodec
 {
@@ -26,7 +25,7 @@ internal static class HeartbeatCodec
             .Byte(m.HasQuorum switch { null => 0, false => 1, true => 2 });
         foreach (var peer in m.Peers)
             writer.Byte((byte)peer.Condition).Int64(peer.AckTime.Ticks).Int64(peer.DiskWait.Ticks);
-        return WritePrimary(writer, m.Primary);
+        return WritePrimary(writer, m.Primary).Bool(m.SetsFirstLevel);
     }
 
     public static WireWriter Write(WireWriter writer, Message.HeartbeatAcknowledged m)
@@ -63,6 +62,7 @@ internal static class HeartbeatCodec
             IsStalled = isStalled,
             IsStandby = isStandby,
             Primary = ReadPrimary(ref reader),
+            SetsFirstLevel = !reader.IsAtEnd && reader.Bool(),
         };
     }
 

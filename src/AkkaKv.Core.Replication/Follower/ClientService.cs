@@ -18,15 +18,16 @@ internal sealed class ClientService(
 
     /// <summary>The time at which a request or read must be sent again, or times out.</summary>
     public Instant NextWake => applier.ServiceClock.RealTimeOf(
-        Instant.Min(Instant.Min(forwarder.NextWake(leader.IsServing), reads.NextWake(MayRequestReads)), admission.NextWake));
+        Instant.Min(Instant.Min(forwarder.NextWake(MayForward), reads.NextWake(MayRequestReads)), admission.NextWake));
 
     private KeyValueState State => applier.State;
 
     /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
     private bool IsMajorityReachable => leader.IsServing || rosters.Newest.Quorum.IsMetBy(contacts.Recent);
 
-    /// <summary>R22: reads wait for the first feature level. So do writes, which follow a read of the users (R36).</summary>
-    private bool MayRequestReads => leader.IsActive && applier.HasFirstLevel;
+    private bool MayRequestReads => leader.IsActive && leader.AllowsServingAt(State.Level);
+
+    private bool MayForward => leader.IsServing && leader.AllowsServingAt(State.Level);
 
     private ReplyStatus RefusalWithoutLeader => IsMajorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
 
@@ -66,7 +67,7 @@ internal sealed class ClientService(
     public void Send(Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
-        if (leader.IsServing) forwarder.Send(acceptor.Promised, ready, serviceTime);
+        if (MayForward) forwarder.Send(acceptor.Promised, ready, serviceTime);
         if (MayRequestReads) reads.SendRequests(acceptor.Promised, ready, serviceTime);
         forwarder.Expire(IsMajorityReachable, serviceTime);
         reads.Expire(leader.IsServing ? ReplyStatus.Loading : RefusalWithoutLeader, serviceTime);

@@ -3,10 +3,13 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>A replica's view of the leader of its promised epoch, built from that leader's messages.</summary>
-internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acceptor acceptor)
+internal sealed class LeaderView(ReplicationSettings settings, ProtocolRules rules, IClock clock, Acceptor acceptor)
 {
     private Epoch _contactEpoch;
     private Instant _contactAt;
+
+    /// <summary>The word of the last heartbeat of any epoch. Before the first one, the leader is assumed to run this build.</summary>
+    private bool _setsFirstLevel = settings.SetsFirstLevel;
 
     /// <summary>Whether the leader has sent a heartbeat or entries within the lease duration.</summary>
     public bool IsActive => _contactEpoch == acceptor.Promised && _contactEpoch != Epoch.None && clock.Now < _contactAt + settings.Lease;
@@ -56,6 +59,9 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     /// <summary>The time at which the replica last acknowledged a heartbeat of any epoch, or started (R1, R11).</summary>
     public Instant LastAck { get; private set; } = clock.Now;
 
+    /// <inheritdoc cref="ProtocolRules.ServesAt"/>
+    public bool AllowsServingAt(int level) => rules.ServesAt(level, _setsFirstLevel);
+
     /// <summary>Forgets the previous leader. Only the applied entries are known to be committed in the new epoch.</summary>
     public void OnEpoch(LogIndex applied)
     {
@@ -86,6 +92,7 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
         SlowestMatch = LogIndex.End;
         foreach (var peer in Peers) SlowestMatch = LogIndex.Min(SlowestMatch, peer.Match);
         IsStandby = heartbeat.IsStandby;
+        _setsFirstLevel = heartbeat.SetsFirstLevel;
         HasQuorum = heartbeat.HasQuorum ?? Peers.Count(static peer => peer.Reachable) >= Quorum.Size(Peers.Length);
         Primary = heartbeat.Primary;
         if (Primary is { } primary && primary != PrimaryChoice.Pending) LastPrimary = primary;

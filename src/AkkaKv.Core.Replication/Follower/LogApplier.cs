@@ -49,9 +49,6 @@ internal sealed class LogApplier(
 
     public FeatureLevels Levels => new(settings.Operations.Level, State.Level);
 
-    /// <inheritdoc cref="ProtocolRules.HasFirstLevel"/>
-    public bool HasFirstLevel => rules.HasFirstLevel(Levels);
-
     /// <inheritdoc cref="Message.HeartbeatAcknowledged.AwaitsFirstLevel"/>
     public bool AwaitsFirstLevel(Epoch epoch) => State.Level == FeatureLevel.Initial && State.Applied.Epoch == epoch;
 

@@ -358,6 +358,7 @@ internal sealed class LeaderTerm
                 IsStalled = isStalled,
                 IsStandby = IsStandby,
                 Primary = primary,
+                SetsFirstLevel = _settings.SetsFirstLevel,
             });
             if (memory is not null) _ready.ToReplica(progress.Id, memory);
         }

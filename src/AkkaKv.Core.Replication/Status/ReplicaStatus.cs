@@ -145,7 +145,7 @@ public sealed record ReplicaStatus
     /// <summary>True if the replica follows a leader that has a majority and commits, whether or not it has caught up with it.</summary>
     internal bool HasServingLeader { get; init; }
 
-    /// <inheritdoc cref="Message.HeartbeatAcknowledged.AwaitsFirstLevel"/>
+    /// <summary>True if the store has no feature level yet, and its leader is about to set one (rule R22).</summary>
     internal bool AwaitsFirstLevel { get; init; }
 
     /// <inheritdoc cref="ElectionContacts.Searching"/>

@@ -68,7 +68,7 @@ internal sealed class StatusPublisher(
             LeaseValid = leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
                 && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded
-                && !applier.AreReadsStalled && applier.HasFirstLevel,
+                && !applier.AreReadsStalled && leader.AllowsServingAt(state.Level),
             HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
             WaitsForEviction = clients.Admission.WaitsForEviction,
             Divergence = divergence.Repair.Divergence,
@@ -79,7 +79,7 @@ internal sealed class StatusPublisher(
             Stage = guard.Stage,
             HasDiscardedData = guard.HasDiscardedData,
             HasServingLeader = leader.IsServing && leader.IsBarrierCommitted,
-            AwaitsFirstLevel = applier.AwaitsFirstLevel(acceptor.Promised),
+            AwaitsFirstLevel = applier.AwaitsFirstLevel(acceptor.Promised) && !leader.AllowsServingAt(state.Level),
             SearchingPeers = election.Searching,
             EmptyPeers = election.Empty,
             LeadingPeers = election.Leading,

@@ -18,7 +18,7 @@ public sealed class HeartbeatCodecTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Heartbeat_carries_checksums_health_and_primary(bool flag)
+    public void Heartbeat_carries_checksums_health_primary_and_first_level(bool flag)
     {
         var plain = (Message.Heartbeat)SampleMessages.Of(typeof(Message.Heartbeat));
         var round = new ChecksumRound(new LogIndex(9), flag ? Sample : null, flag, !flag, [new ReplicaId(1), new ReplicaId(4)]);
@@ -26,8 +26,9 @@ public sealed class HeartbeatCodecTests
         var peers = plain.Peers.Select(static peer =>
             peer with { Condition = PeerCondition.CutOff, AckTime = TimeSpan.FromTicks(5), DiskWait = TimeSpan.FromTicks(6) });
         var withHealth = extended with { IsStalled = flag, IsStandby = !flag, HasQuorum = flag, Peers = [.. peers] };
+        var withPrimary = withHealth with { Primary = flag ? Primary : PrimaryChoice.Pending };
 
-        AssertExtends(plain, extended, withHealth, withHealth with { Primary = flag ? Primary : PrimaryChoice.Pending });
+        AssertExtends(plain, extended, withHealth, withPrimary, withPrimary with { SetsFirstLevel = flag });
     }
 
     [Theory]
@@ -51,7 +52,7 @@ public sealed class HeartbeatCodecTests
         HealthBytes(message) is > 0 and var health ? ChecksumBytesMin + health + LastBytesMin(message) : 0;
 
     /// <summary>Returns the least length of the fields after the health.</summary>
-    private static int LastBytesMin(Message message) => message is Message.Heartbeat ? 1 : 2 + FirstLevelBytes;
+    private static int LastBytesMin(Message message) => (message is Message.Heartbeat ? 1 : 2) + FirstLevelBytes;
 
     private static int HealthBytes(Message message) => message switch
     {
@@ -60,17 +61,16 @@ public sealed class HeartbeatCodecTests
         _ => 0,
     };
 
-    private static void AssertExtends(
-        Message plain, Message withChecksums, Message withHealth, Message withPrimary, Message? withFirstLevel = null)
+    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth, Message withPrimary, Message withFirstLevel)
     {
-        var bytes = Encode(withFirstLevel ?? withPrimary);
+        var bytes = Encode(withFirstLevel);
         var ends = new Dictionary<int, Message>
         {
             [Encode(plain).Length - OptionalBytes(plain)] = plain,
             [Encode(withHealth).Length - LastBytesMin(plain) - HealthBytes(plain)] = withChecksums,
             [Encode(withHealth).Length - LastBytesMin(plain)] = withHealth,
-            [bytes.Length - (withFirstLevel is null ? 0 : FirstLevelBytes)] = withPrimary,
-            [bytes.Length] = withFirstLevel ?? withPrimary,
+            [bytes.Length - FirstLevelBytes] = withPrimary,
+            [bytes.Length] = withFirstLevel,
         };
 
         for (var length = 0; length <= bytes.Length; length++)

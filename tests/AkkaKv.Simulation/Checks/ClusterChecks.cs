@@ -129,10 +129,10 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (replica.State.Level == FeatureLevel.Initial && (replica.Status.Ready || replica.HoldsLease)) CheckServes(server, replica.State);
     }
 
-    /// <summary>Checks R22 for a state that a server serves: only the first release serves without a feature level.</summary>
-    public static void CheckServes(SimulatedServer server, KeyValueState state)
+    /// <summary>Checks R22 for a state that a server serves: it has a feature level, unless a server runs the first release.</summary>
+    public void CheckServes(SimulatedServer server, KeyValueState state)
     {
-        if (state.Level == FeatureLevel.Initial && server.Software.Level > FeatureLevel.Initial)
+        if (state.Level == FeatureLevel.Initial && cluster.Members.All(static member => member.Software.Level > FeatureLevel.Initial))
             throw new SafetyViolationException($"R22: {server.Id} serves before the first feature level");
     }
 

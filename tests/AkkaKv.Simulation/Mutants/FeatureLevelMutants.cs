@@ -21,6 +21,7 @@ internal static class FeatureLevelMutants
         {
             Violation = "R22: the command",
             AdjustPlan = static plan => plan with { IsCurrentLevel = true, ThinkMilliseconds = 1, Reads = 0, Budget = Plan.SmallBudget },
+            FirstSeed = 95,
         },
     ];
 
@@ -36,7 +37,8 @@ internal static class FeatureLevelMutants
 
         public override bool BeginsEntryWithRaiseLevel => !BatchesRaiseLevel;
 
-        public override bool HasFirstLevel(FeatureLevels levels) => ServesWithoutLevel || base.HasFirstLevel(levels);
+        public override bool ServesAt(int level, bool leaderSetsFirstLevel) =>
+            ServesWithoutLevel || base.ServesAt(level, leaderSetsFirstLevel);
 
         public override bool RaisesLevelWithoutAll(bool isFirstLevel) => RaisesWithoutAll ?? base.RaisesLevelWithoutAll(isFirstLevel);
     }

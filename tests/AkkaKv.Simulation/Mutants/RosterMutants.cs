@@ -18,7 +18,7 @@ internal static class RosterMutants
             with { Violation = "durability" },
         Counting("learners count for commits", QuorumPurpose.Commits, static roster => roster.Ordinals) with { Violation = "durability" },
         Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old)
-            with { Violation = "I15" },
+            with { Violation = "I15", FirstSeed = 7 },
         Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New)
             with { Violation = "I15", FirstSeed = 4 },
         Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals),
@@ -34,7 +34,7 @@ internal static class RosterMutants
         With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33", FirstSeed = 2 },
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
         With("snapshots do not store the roster", ProtocolRules.Default)
-            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 3 },
+            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 53 },
     ];
 
     private static Mutant Counting(string name, QuorumPurpose purpose, Func<Roster, ReplicaSet> voters, ReadMode reads = ReadMode.Lease) =>

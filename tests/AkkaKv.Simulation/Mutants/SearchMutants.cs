@@ -60,7 +60,7 @@ internal static class SearchMutants
         Of("a query misses the vectors that its graph has not reached") with
         {
             MisreadGraph = static (version, _) => new(version.Graph, version.Tree, pending: []),
-            FirstSeed = 17,
+            FirstSeed = 46,
         },
         Of("a query believes its graph") with { MisreadGraph = static (version, _) => new UnverifiedGraph(version), FirstSeed = 3 },
         Of("a hybrid query ignores the filter of its neighbours", "R34: wrong keys of a hybrid query") with

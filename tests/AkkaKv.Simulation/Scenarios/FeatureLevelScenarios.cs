@@ -16,9 +16,9 @@ internal static class FeatureLevelScenarios
         driver.RunUntil(() => driver.Servers[0].Replica!.Status.Mode == StoreMode.Voter, "the store is bootstrapped");
         driver.Kill(2);
         driver.Run(1_000);
-        var read = driver.Get(1);
+        var (read, write) = (driver.Get(1), driver.Put(1));
         AwaitLevel(driver, FeatureLevel.Current);
-        driver.RunUntil(() => read.HasResult, "the read that has waited for the level is served");
+        driver.RunUntil(() => read.HasResult && write.HasResult, "the read and the write that have waited for the level are served");
 
         MembershipScenarios.Change(driver, voters: [1, 2, 4]);
         driver.RunUntil(() => driver.Cluster.Roster.IsStable, "server 4 has replaced server 3", 30_000);
@@ -35,6 +35,18 @@ internal static class FeatureLevelScenarios
         driver.Servers[2].Upgrade(cleanly: false);
         driver.Get(1);
         driver.Finish();
+    }
+
+    /// <summary>Server 2 is upgraded first. Its old leader sets no level without server 3, so server 2 serves without one.</summary>
+    public static void UpgradedFollowerOfAnOldLeader(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Kill(2);
+        driver.Servers[1].Upgrade(cleanly: false);
+        driver.Servers[1].Start();
+        driver.RunUntil(() => driver.Servers[1].Replica!.Status.Ready, "server 2 is ready");
+        var (read, write) = (driver.Get(1), driver.Put(1));
+        driver.RunUntil(() => read.HasResult && write.HasResult, "server 2 serves");
     }
 
     /// <summary>

@@ -65,9 +65,10 @@ internal static class TieringScenarios
         }
     }
 
-    /// <summary>Three writes in a row each need a value that another server cannot read.</summary>
-    public static void EachServerHasAnotherDamagedValue(ScenarioDriver driver)
+    /// <summary>One write, or three in a row, need three values of which each server cannot read one.</summary>
+    public static void EachServerHasAnotherDamagedValue(ScenarioDriver driver, bool isOneWrite)
     {
+        const string AppendToAll = "for _, key in ipairs(KEYS) do redis.call('APPEND', key, '!') end";
         Fill(driver);
         driver.Run(2_000);
         foreach (var (number, server) in driver.Servers.Index())
@@ -76,7 +77,8 @@ internal static class TieringScenarios
             server.Tiering.Damage(stubs.Single(stub => Encoding.ASCII.GetString(stub.Key) == $"page{number}"));
         }
 
-        for (var key = 0; key < 3; key++) driver.Execute(2, "APPEND", $"page{key}", "!");
+        if (isOneWrite) driver.Execute(2, "EVAL", AppendToAll, "3", "page0", "page1", "page2");
+        for (var key = 0; key < 3 && !isOneWrite; key++) driver.Execute(2, "APPEND", $"page{key}", "!");
         var last = driver.Servers[2].Replica!.State.LastLogIndex;
         if (!driver.TryRunUntil(() => Array.TrueForAll(driver.Servers, server => server.Replica!.State.AppliedIndex >= last), 30_000))
             throw new SafetyViolationException("R38: intact copies exist of all values, but the servers do not continue");

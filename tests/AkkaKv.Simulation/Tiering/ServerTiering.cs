@@ -2,6 +2,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Simulation.Tiering;
 
@@ -33,6 +34,9 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     /// <summary>The number of states that were given up, because an entry needed a damaged value.</summary>
     public int UnreadableStates { get; private set; }
 
+    /// <summary>Whether any value of this server has ever been damaged.</summary>
+    public bool HasDamagedAny { get; private set; }
+
     /// <inheritdoc cref="SimulatedDataFiles.SkipsRetries"/>
     public bool SkipsRetries { get; set; }
 
@@ -48,6 +52,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     {
         if (!cluster.Plan.HasTiering) return null;
         Reader?.OnStarting();
+        server.Disk.Renamed = OnRenamed;
         var usual = (TieringMode)((server.Id.Ordinal + cluster.Plan.Steps) % 3);
         Mode = FixedMode ?? (IsVictim ? TieringMode.DropsAll : random.Chance(0.2) ? (TieringMode)random.Next(3) : usual);
         cluster.Trace.Log($"{server.Id} has the tiering mode {Mode}");
@@ -81,7 +86,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
             read();
             return true;
         }
-        catch (ColdValueException failure) when (failure.IsDamage && (cluster.Plan.DamagesValues || _damaged.Count > 0))
+        catch (ColdValueException failure) when (failure.IsDamage && (cluster.Plan.DamagesValues || HasDamagedAny))
         {
             return false;
         }
@@ -91,7 +96,7 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     {
         Repairs += replica.Ready.Notices.Count(static notice => notice is Notice.ValuesRepaired);
         UnreadableStates += replica.Ready.Notices.Count(static notice => notice is Notice.StateUnreadable);
-        if (_damaged.Count == 0 && UnreadableStates + replica.DamagedValues > 0)
+        if (!HasDamagedAny && UnreadableStates + replica.DamagedValues > 0)
             throw new SafetyViolationException($"R38: {server.Id} has lost a value, although its disk is intact");
         if (replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false, Residency: { } residency } }) return;
         if (Reader is { } reader) RunAsClient(() => reader.Step(replica.State, residency.Values));
@@ -107,7 +112,11 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
         cluster.Trace.Log($"the value of {System.Text.Encoding.ASCII.GetString(stub.Key)} is damaged at {server.Id}");
     }
 
-    public void Damage(ColdItem stub) => _damaged.Add((stub.Address.File.Id, stub.Address.Offset));
+    public void Damage(ColdItem stub)
+    {
+        _damaged.Add((stub.Address.File.Id, stub.Address.Offset));
+        HasDamagedAny = true;
+    }
 
     /// <summary>Returns the stubs of the first database.</summary>
     public static List<ColdItem> StubsOf(KeyValueState state)
@@ -124,6 +133,12 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
         {
             SeparatesShortValues = true,
         };
+
+    /// <summary>A checkpoint that rewrites a damaged file at the same entry gives the intact file the same name.</summary>
+    private void OnRenamed(string name)
+    {
+        if (FileNames.IsDataFile(name, out var id)) _damaged.RemoveWhere(value => value.File == id);
+    }
 
     /// <summary>If the plan damages values, all disks also have errors that pass.</summary>
     private int DrawErrors() => cluster.Plan.DamagesValues && random.Chance(0.05) ? 2 : 0;

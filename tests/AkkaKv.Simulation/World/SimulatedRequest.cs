@@ -95,7 +95,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
 
     public void OnReadable(KeyValueState state)
     {
-        ClusterChecks.CheckServes(_server!, state);
+        cluster.Checks.CheckServes(_server!, state);
         Read(() => OnRead(state.AppliedIndex, [.. ValuesIn(state)]));
     }
 
@@ -132,6 +132,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     public void OnReply(ClientReply reply)
     {
         var results = reply.Results.Span;
+        if (reply.Status == ReplyStatus.Committed) cluster.Checks.CheckServes(_server!, _server!.Replica!.State);
         if (reply.Status == ReplyStatus.Committed && RecordResults(ref results) is var executed && executed < _operations.Count)
         {
             // The entry's budget ran out, or a script used undeclared keys. Resubmit the remaining commands, as a session does.

@@ -61,7 +61,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
         switch (notice)
         {
             case Notice.StateDiverged when !IsIn(server.Replica!.State):
-            case Notice.StateUnreadable when !cluster.Plan.DamagesValues:
+            case Notice.StateUnreadable when !server.Tiering.HasDamagedAny:
             case Notice.ChecksumsDisputed when Count == 0:
                 throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
             case Notice.StateDiverged or Notice.StateUnreadable:

@@ -109,6 +109,9 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     /// <summary>The number of old log segments that have become new ones.</summary>
     public int ReusedSegments { get; private set; }
 
+    /// <summary>Receives the new name of each renamed file.</summary>
+    public Action<string>? Renamed { get; set; }
+
     /// <summary>The total size of all files.</summary>
     public long UsedBytes
     {
@@ -223,6 +226,7 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     {
         Find("rename", name);
         if (name == FileNames.ReusedSegment) ReusedSegments++;
+        Renamed?.Invoke(newName);
         return Change(names =>
         {
             if (names.Remove(name, out var file)) names[newName] = file;
