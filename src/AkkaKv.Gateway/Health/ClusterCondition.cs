@@ -29,6 +29,9 @@ internal enum ConditionKind : byte
 /// <param name="Advice">What to do, in full sentences; empty if nothing is wrong.</param>
 internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string Advice = "")
 {
+    /// <summary>Ends the advice to start a server whose store has not finished its bootstrap, and so has no data to lose.</summary>
+    public const string EvenEmpty = "with an empty data directory if its own is lost";
+
     private const string Guide = "\"A majority is lost\" in docs/troubleshoot.md";
 
     /// <summary>It names no server, because discarded files may hold more than an intact server that was behind.</summary>
@@ -140,7 +143,8 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 
         return new(
             ConditionKind.NoLeader, "The servers are loading their data, electing a leader, or catching up",
-            "Wait. If this lasts, check their logs, their disks, and that their cluster and stream ports are open to each other.");
+            "Wait. If this lasts, check their logs, their disks, and that their cluster and stream ports are open to each other."
+            + (hasExisted || silent.Count == 0 ? "" : $" A new store also needs {Names(silent)} to end its bootstrap, {EvenEmpty}."));
     }
 
     private static ClusterCondition NotCreated(List<ServerFacts> silent) => silent.Count > 0

@@ -22,12 +22,14 @@ internal static class Readiness
             return "this server is loading its data, or is stopping";
         if (status.Divergence != Divergence.None)
             return "this server's data differs from the majority's. See \"Diverged data\" in docs/troubleshoot.md";
+        if (status.Mode == StoreMode.Blank && status.ClusterId != ClusterId.None)
+            return $"the store's bootstrap has not ended, and needs all servers. Start any that is down, {ClusterCondition.EvenEmpty}";
         if (!status.HasServingLeader && ClusterCondition.SeenBy(status) is { Serves: false } condition)
             return AsClause(condition);
         if (status.Mode == StoreMode.Blank)
             return "this server has no data, and waits for its leader to copy it. If that lasts, see `akkakv status`";
         if (status.AwaitsFirstLevel)
-            return "the store is new, and its leader is about to set the feature level. If that lasts, upgrade the leader's server";
+            return "the store is new, and its leader is about to set the feature level";
         return Diagnosis.Of(status, stall, roster.IdOf).FirstOrDefault(problem => problem.Server == roster.IdOf(status.Id)) is { } own
             ? $"{own.Cause}. {own.Advice.TrimEnd('.')}"
             : "this server is catching up, or is stopping";

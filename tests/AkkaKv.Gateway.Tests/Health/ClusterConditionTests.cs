@@ -36,6 +36,19 @@ public sealed class ClusterConditionTests
         Assert.Equal(condition, ServerFacts.NameOf(ClusterCondition.Of([.. facts]).Kind));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_empty_server_is_advised_only_while_no_server_is_known_to_have_data(bool hasData)
+    {
+        ServerFacts[] servers =
+            [new("1", ServerState.Silent), new("2", ServerState.Loading), new("3", hasData ? ServerState.Waiting : ServerState.Loading)];
+
+        var advice = ClusterCondition.Of(servers).Advice;
+
+        Assert.Equal(!hasData, advice.Contains("server 1 to end its bootstrap, with an empty", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Data_is_given_up_only_if_the_servers_that_would_have_it_answer_without_it()
     {
