@@ -6,9 +6,9 @@ using AkkaKv.Hosting;
 namespace AkkaKv.Sample;
 
 /// <summary>
-/// Finds the moment from which the cluster survives the loss of a node. The split brain resolver counts only members that are up, so it
-/// downs the nodes that are still joining if the first one dies. <c>min-nr-of-members</c> would prevent that too, but also a restart while
-/// a node is away. The store knows which nodes run, so this service waits for exactly those.
+/// Finds the moment from which the cluster survives the loss of a node. Only the first seed node founds a cluster, so the others could
+/// not continue if it died before they have joined. <c>min-nr-of-members</c> would prevent that too, but also a restart while a node is
+/// away. The store knows which nodes run, so this service waits for exactly those.
 /// </summary>
 public sealed partial class ClusterFormation(ActorSystem system, KeyValueStore store, ILogger<ClusterFormation> logger) : BackgroundService
 {

@@ -11,6 +11,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
+using Akka.Cluster.Hosting.SBR;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Persistence.Query;
@@ -51,10 +52,12 @@ builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
 builder.Services.AddAkka(SystemName, akka => akka
     .AddHocon(FastFailover, HoconAddMode.Prepend)
     .WithRemoting(options.Self.Host, options.Self.ClusterPort)
-    // Every node is a server, so the majority that Akka.NET's split brain resolver keeps is also the majority that has the store.
+    // The split brain resolver keeps the side that acquires a lease, which is the side that has the store's majority. Counting members
+    // would not do: a node that is still joining has a vote in the store, but none in the resolver.
     .WithClustering(new ClusterOptions
     {
         SeedNodes = [.. options.Servers.Select(server => $"akka.tcp://{SystemName}@{server.FormatAddress(server.ClusterPort)}")],
+        SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease },
     })
     .WithKeyValueStore(options, onFatal: _ => Environment.ExitCode = 1)
     .WithAkkaKvLease(lease)

@@ -41,7 +41,7 @@ public sealed class SampleTests : IDisposable
     }
 
     [HeavyFact]
-    public async Task Carts_are_served_after_a_restart_of_only_two_nodes()
+    public async Task Carts_are_served_after_a_restart_of_only_two_nodes_and_a_kill_while_the_third_joins()
     {
         Start(nodes: 3);
         await AddToAllAsync(node: 2, "tea");
@@ -52,6 +52,13 @@ public sealed class SampleTests : IDisposable
 
         await AddToAllAsync(node: 1, "milk");
         Assert.Equal(["milk", "tea"], await ReadAsync(node: 0, Carts[0]));
+
+        Start(nodes: 3);
+        await _nodes[2].WaitForOutputAsync("Welcome from");
+        _nodes[0].Kill();
+
+        await AddToAllAsync(node: 2, "rice");
+        Assert.Equal(["milk", "rice", "tea"], await ReadAsync(node: 1, Carts[0]));
     }
 
     public void Dispose()
@@ -61,10 +68,11 @@ public sealed class SampleTests : IDisposable
         _folder.Dispose();
     }
 
+    /// <summary>Starts nodes until this many run.</summary>
     private void Start(int nodes)
     {
         var config = WriteConfiguration();
-        for (var id = 1; id <= nodes; id++)
+        for (var id = _nodes.Count + 1; id <= nodes; id++)
             _nodes.Add(new([ServerBuild.DotNet, Path.Combine(AppContext.BaseDirectory, "AkkaKv.Sample.dll"), config, $"{id}"]));
     }
 
