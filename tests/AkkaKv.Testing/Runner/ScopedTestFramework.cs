@@ -28,6 +28,7 @@ internal sealed class ScopedTestFramework(IMessageSink diagnostics) : XunitTestF
             // A killed .NET process leaves its diagnostic pipes in the temporary directory. The variable affects only child processes.
             Environment.SetEnvironmentVariable(DiagnosticsVariable, Environment.GetEnvironmentVariable(DiagnosticsVariable) ?? "0");
             TestScope.CollectFixtureLogs();
+            AppDomain.CurrentDomain.UnhandledException += static (_, _) => TestScope.ReportCrash();
             var scoped = testCases.Select(static testCase => new ScopedTestCase(testCase, Deadline, TimeProvider.System)).ToList();
             base.RunTestCases(scoped, executionMessageSink, executionOptions);
         }

@@ -18,6 +18,8 @@ internal sealed class TestScope : IDisposable
     /// <summary>The logs created outside any test. Null in a program, such as a benchmark, in which no test could save them.</summary>
     private static ConcurrentQueue<KeptLog>? _fixtureLogs;
 
+    private static readonly ConcurrentDictionary<TestScope, bool> Running = new();
+
     private readonly ConcurrentQueue<KeptLog> _logs = new();
     private readonly ConcurrentQueue<TemporaryFolder> _folders = new();
     private readonly ConcurrentQueue<ChildProcess> _processes = new();
@@ -29,7 +31,11 @@ internal sealed class TestScope : IDisposable
     private volatile bool _isSeedUsed;
     private volatile bool _isOver;
 
-    private TestScope(string name) => _name = name[..Math.Min(name.Length, NameLengthMax)];
+    private TestScope(string name)
+    {
+        _name = name[..Math.Min(name.Length, NameLengthMax)];
+        Running[this] = true;
+    }
 
     /// <summary>The seed for a test whose inputs differ from run to run. A failure prints it.</summary>
     public static int Seed
@@ -45,6 +51,13 @@ internal sealed class TestScope : IDisposable
     private static TestScope? Current => Entered.Value is { _isOver: false } scope ? scope : null;
 
     public static void CollectFixtureLogs() => _fixtureLogs ??= new();
+
+    /// <summary>Saves the evidence of all running tests, because the process is about to end. The test runner shows this output.</summary>
+    public static void ReportCrash()
+    {
+        foreach (var scope in Running.Keys)
+            Console.Error.WriteLine($"The test {scope._name} was running.{scope.KeepEvidence()}");
+    }
 
     /// <summary>Begins the scope of the calling asynchronous method, and of all that it starts.</summary>
     public static TestScope Enter(string name) => Entered.Value = new TestScope(name);
@@ -129,6 +142,7 @@ internal sealed class TestScope : IDisposable
     public void Dispose()
     {
         _isOver = true;
+        Running.TryRemove(this, out _);
         DiscardEvidence();
     }
 
