@@ -165,6 +165,7 @@ public sealed class FailoverTests(SharedStores stores) : IDisposable
         Assert.True(held.IsHeld);
         Assert.Equal(["count"], await client.ListKeysAsync("cou").ToListAsync());
         await held.ReleaseAsync();
+        await cluster.CrashAllAsync();
     }
 
     private static Task WaitUntilConnectedAsync(KeyValueClient client) =>

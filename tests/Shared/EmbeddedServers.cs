@@ -143,6 +143,9 @@ internal class EmbeddedServers : IAsyncDisposable
         await store.WhenClosed.WaitAsync(Wait.Timeout);
     }
 
+    /// <summary>Ends the servers without the seconds that leaving a cluster takes.</summary>
+    public Task CrashAllAsync() => Task.WhenAll(Running.Select(CrashAsync));
+
     public async Task StopAsync(int number)
     {
         var store = this[number];
@@ -152,11 +155,10 @@ internal class EmbeddedServers : IAsyncDisposable
         await store.WhenClosed.WaitAsync(Wait.Timeout);
     }
 
-    /// <summary>Ends the servers without the seconds that leaving a cluster takes.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Running.Select(CrashAsync));
-        Folder.Dispose();
+        await Task.WhenAll(Running.Select(StopAsync));
+        TestScope.DeleteUnlessFailed(Folder);
     }
 
     private static KeyValueStoreOptions MakePatient(KeyValueStoreOptions options) =>

@@ -27,7 +27,11 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
         _servers = await _embedded.StartClusterAsync(options => options with { Tls = tls, Requirepass = "secret" });
     }
 
-    public Task DisposeAsync() => _embedded.DisposeAsync().AsTask();
+    public async Task DisposeAsync()
+    {
+        await _embedded.CrashAllAsync();
+        await _embedded.DisposeAsync();
+    }
 
     public void Dispose()
     {

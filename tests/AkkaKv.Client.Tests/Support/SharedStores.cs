@@ -35,7 +35,11 @@ public sealed class SharedStores : IAsyncLifetime
         await MoveAsync(HashSlot.Count / 2, HashSlot.Count - 1, shard: 1);
     }
 
-    public Task DisposeAsync() => _embedded.DisposeAsync().AsTask();
+    public async Task DisposeAsync()
+    {
+        await _embedded.CrashAllAsync();
+        await _embedded.DisposeAsync();
+    }
 
     /// <summary>Moves a range of slots, and waits until the shard serves all of them.</summary>
     public async Task MoveAsync(int first, int last, int shard)

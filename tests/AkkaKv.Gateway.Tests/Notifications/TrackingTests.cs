@@ -79,18 +79,22 @@ public sealed class TrackingTests : IDisposable
     [InlineData("ON NOLOOP", "FLUSHALL", "+OK\r\n")]
     public void Invalidation_leaves_together_with_the_reply_to_the_own_write(string mode, string write, string reply)
     {
+        // A reply waits only a second for its invalidation, so the time stands still.
+        using var fixture = new GatewayFixture(static settings => settings with { Time = new TestClock() });
+        var client = fixture.Connect();
+        client.Do("HELLO", "3");
         var invalidation = ">2\r\n$10\r\ninvalidate\r\n" + (write == "FLUSHALL" ? "_\r\n" : "*1\r\n$1\r\na\r\n");
         var packet = new byte[1024];
         for (var round = 0; round < 30; round++)
         {
-            _reader.Run("CLIENT TRACKING OFF => OK");
-            Run("DEL a", "RPUSH list x");
-            _reader.Run($"CLIENT TRACKING {mode} => OK");
+            client.Run("CLIENT TRACKING OFF => OK");
+            Assert.DoesNotContain(client.Ask("DEL a", "RPUSH list x"), static answer => answer[0] == '-');
+            client.Run($"CLIENT TRACKING {mode} => OK");
             if (mode == "ON OPTIN")
-                _reader.Run("CLIENT CACHING YES => OK");
-            _reader.Run("EXISTS a => 0");
-            _reader.Send(write + "\r\n");
-            Assert.Equal(reply + invalidation, Encoding.ASCII.GetString(packet, 0, _reader.Receive(packet)));
+                client.Run("CLIENT CACHING YES => OK");
+            client.Run("EXISTS a => 0");
+            client.Send(write + "\r\n");
+            Assert.Equal(reply + invalidation, Encoding.ASCII.GetString(packet, 0, client.Receive(packet)));
         }
     }
 

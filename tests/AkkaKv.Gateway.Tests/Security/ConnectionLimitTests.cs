@@ -55,7 +55,7 @@ public class ConnectionLimitTests : TransportTestBase
         });
         Assert.StartsWith("-NOAUTH", unauthenticated.Read().ToString(), StringComparison.Ordinal);
         var receiving = Task.Run(unauthenticated.ReadToEnd);
-        fixture.Advance(fixture.Context.Settings.LoginDeadline);
+        fixture.AdvanceUntil(fixture.Context.Settings.LoginDeadline / 20, () => receiving.IsCompleted);
         await receiving.WaitAsync(RawClient.Timeout);
         await Assert.ThrowsAsync<IOException>(() => sending.WaitAsync(RawClient.Timeout));
     }

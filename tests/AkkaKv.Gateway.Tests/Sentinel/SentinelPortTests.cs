@@ -217,7 +217,7 @@ public sealed class SentinelPortTests
         subscriber.Run($"{GetAddress} => [kv{leader + 1}, 6379]", "SUBSCRIBE +switch-master => [subscribe, +switch-master, 1]");
 
         fixture.Replica.IsReady = false;
-        LosePrimary(fixture);
+        fixture.AdvanceUntil(DownAfter, () => fixture.Context.Clients.Count < 3);
 
         Assert.Equal("", subscriber.ReadToEnd());
         Assert.StartsWith("-IDONTKNOW ", client.Do("SENTINEL", "MASTER", "mymaster"), StringComparison.Ordinal);
@@ -244,13 +244,12 @@ public sealed class SentinelPortTests
         Assert.NotNull(fixture.Context.Sentinel!.Refresh().Primary);
 
         fixture.Replica.IsReady = false;
-        LosePrimary(fixture);
+        fixture.AdvanceUntil(DownAfter, () => fixture.Context.Sentinel.Refresh().Primary is null);
 
         dataClient.Run("ECHO x => x", "ECHO y => y");
     }
 
-    private static void LosePrimary(GatewayFixture fixture) => fixture.AdvanceUntil(
-        TimeSpan.FromMilliseconds(SentinelPolicy.DownAfterMilliseconds), () => fixture.Context.Sentinel!.Refresh().Primary is null);
+    private static TimeSpan DownAfter => TimeSpan.FromMilliseconds(SentinelPolicy.DownAfterMilliseconds);
 
     private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0, bool usesTls = false)
     {
