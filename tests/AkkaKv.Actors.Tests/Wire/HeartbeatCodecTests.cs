@@ -9,8 +9,8 @@ namespace AkkaKv.Actors.Tests.Wire;
 public sealed class HeartbeatCodecTests
 {
     /// <summary>The least length of the first extension: the memory limit, and the flag that no checksum follows.</summary>
-    private const int FirstLevelBytes = 1;
     private const int ChecksumBytesMin = sizeof(long) + 1;
+    private const int FirstLevelBytes = 1;
 
     private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
     private static readonly PrimaryChoice Primary = new(Generation: 6, new ReplicaId(2));
