@@ -36,7 +36,8 @@ public sealed class DeploymentScheduleTests
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
 
         // Few schedules patch a given type, so more are run until each type has been patched.
-        for (var seed = 6UL; seed < 6 + (ulong)LongRun.Count(8, 24) || (seed < 60 && !HasPatchesOfEveryType(patches, ofModules: true)); seed++)
+        var usualEnd = 6 + (ulong)LongRun.Count(8, 24);
+        for (var seed = 6UL; seed < usualEnd || (seed < 60 && !HasPatchesOfEveryType(patches, ofModules: true)); seed++)
         {
             var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesModuleTypes = true });
             if (DeploymentSchedules.Run(deployment) is { } failure)
