@@ -25,6 +25,9 @@ internal static class FeatureLevel
     /// <summary>The level of release 0.4.0.</summary>
     public const int V7 = 7;
 
+    /// <summary>The level of the next release. It may change until then.</summary>
+    public const int V8 = 8;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Current = V7;
+    public const int Current = V8;
 }

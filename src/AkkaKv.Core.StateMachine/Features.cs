@@ -84,10 +84,16 @@ internal sealed record Features
         HasCheckpoints = true,
     };
 
-    /// <summary>The features of the highest level that this build supports.</summary>
-    public static readonly Features Current = V7;
+    public static readonly Features V8 = V7 with
+    {
+        Level = FeatureLevel.V8,
+        ChecksReachInOneSelector = true,
+    };
 
-    private static readonly Features[] ByLevel = [V1, V2, V3, V4, V5, V6, V7];
+    /// <summary>The features of the highest level that this build supports.</summary>
+    public static readonly Features Current = V8;
+
+    private static readonly Features[] ByLevel = [V1, V2, V3, V4, V5, V6, V7, V8];
 
     private Features()
     {
@@ -235,6 +241,9 @@ internal sealed record Features
 
     /// <summary>Servers store and send their snapshots as checkpoints (rule R37).</summary>
     public bool HasCheckpoints { get; private init; }
+
+    /// <summary>The selector that allows a command on an index must allow the index's prefixes too, instead of any selector.</summary>
+    public bool ChecksReachInOneSelector { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
@@ -57,6 +58,10 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log, int replyByte
     public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>
         command is IChangeLogCommand && command.Keys.FirstIn(arguments) is var key && key < arguments.Count
             && arguments[key].SequenceEqual(ChangeLogKey.Name);
+
+    /// <summary>Implements <see cref="CommandSpec.ReachIn"/> for an <see cref="IChangeLogCommand"/>.</summary>
+    public static KeyReach? ReachOf(CommandSpec command, RequestArguments arguments) =>
+        IsReadBy(command, arguments) ? KeyReach.ChangeLog : null;
 
     /// <summary>Returns an id that follows all changes applied so far.</summary>
     internal static byte[] EndOf(KeyValueState state) =>

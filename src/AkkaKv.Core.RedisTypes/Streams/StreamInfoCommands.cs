@@ -1,3 +1,4 @@
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -29,6 +30,8 @@ internal sealed class XInfoStream() : Operation(
     }
 
     /// <summary>Describes the change log. The reply has no length, because changes are not counted.</summary>
+    public override KeyReach? ReachIn(RequestArguments arguments) => ChangeLog.ReachOf(this, arguments);
+
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply)
     {
         reply.Map(3);

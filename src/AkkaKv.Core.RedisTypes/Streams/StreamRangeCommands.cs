@@ -1,3 +1,4 @@
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -9,6 +10,8 @@ internal sealed class XRange()
     : StreamRangeOperation(315, "XRANGE key start end", "Returns the entries between two ids.", isReverse: false),
     IChangeLogCommand
 {
+    public override KeyReach? ReachIn(RequestArguments arguments) => ChangeLog.ReachOf(this, arguments);
+
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply)
     {
         IdRange.Read(arguments[2], arguments[3], out var range);

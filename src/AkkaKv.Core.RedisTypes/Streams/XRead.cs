@@ -1,3 +1,4 @@
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
@@ -29,6 +30,8 @@ internal sealed class XRead() : Operation(
         : !features.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? LegacyErrors.TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
+
+    public override KeyReach? ReachIn(RequestArguments arguments) => ChangeLog.ReachOf(this, arguments);
 
     public long? TimeoutIn(RequestArguments arguments) => StreamReadOptions.Of(arguments, isGroupRead: false).BlockTimeout;
 

@@ -40,7 +40,7 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
 
     /// <summary>Finds an index by its name or an alias, and checks the user's permissions for it. Returns the error, or null.</summary>
     /// <param name="own">The index's own name; null if there is no such index.</param>
-    protected static string? Find(
+    protected string? Find(
         in Execution x, ReadOnlySpan<byte> name, WorkBudget budget, out byte[]? own, out IndexDefinition definition)
     {
         var cursor = x.GetIndexes().Resolve(name);

@@ -55,7 +55,7 @@ internal abstract class DropCommand(int code, string line, string summary)
         if (x.Count > 3 || (x.Count == 3 && !hasOption && !x[2].IsEmpty)) return "Unknown argument";
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
         if (name is null) return "Unknown Index name"; // Redis OM for Node compares the whole text.
-        if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
+        if (deletes && Authorize(x, definition, budget, KeyRights.Both) is { } error) return error;
         if (deletes && x.Log.Shard is { ServesAll: false }) return ShardsError;
         if (deletes) DeleteDocuments(ref x, name, definition, budget);
         if (budget.IsExhausted || x.Budget.IsRefused) return null;

@@ -1,14 +1,15 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
 
 /// <summary>
-/// A command on search indexes. It names no keys, so it needs permission for all keys with the prefixes of its index. That is checked when
-/// it runs, because the index may have been replaced, or its alias changed, since the command was received.
+/// A command on search indexes. It names no keys, and reaches all keys with the prefixes of its index (rule R39). That is checked when it
+/// runs, because the index may have been replaced, or its alias changed, since the command was received.
 /// </summary>
 internal abstract class SearchCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys)
     : BudgetedOperation(code, GroupName, line, summary, flags, keys)
@@ -32,12 +33,14 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         features.HasCorrectedQueries ? $"{error} {Errors.Quote(name)}: no such index" : error;
 
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
-    protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
+    protected string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
     {
         if (x.Caller is not { } user || !budget.Visit((long)user.KeyPatternCount * definition.Prefixes.Count)) return null;
-        return definition.Prefixes.All(prefix => user.MayAccessAll(prefix, rights))
-            ? null
-            : "NOPERM User does not have the required permissions for all keys of the index";
+        var reach = new KeyReach(definition.Prefixes, rights);
+        var isAllowed = x.Features.ChecksReachInOneSelector
+            ? user.Authorize(this, x.Arguments, reach) is null
+            : LegacyReach.IsAllowed(user, reach);
+        return isAllowed ? null : "NOPERM User does not have the required permissions for all keys of the index";
     }
 
     /// <summary>

@@ -119,9 +119,9 @@ public sealed record Selector
     }
 
     /// <summary>Returns null if the request is allowed; otherwise the reason for the denial.</summary>
-    internal Denial? Authorize(CommandSpec command, RequestArguments arguments)
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach)
     {
-        if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments) is { } denial) return denial;
+        if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments, reach: null) is { } denial) return denial;
         var isAllowed = false;
         for (var i = Commands.Length - 1; i >= 0; i--)
         {
@@ -131,7 +131,7 @@ public sealed record Selector
         }
 
         if (!isAllowed && !command.Is(CommandFlags.NoAuth)) return new(DenialKind.Command, command.Name);
-        return AuthorizeKeys(command, arguments) ?? AuthorizeChannels(command, arguments);
+        return AuthorizeKeys(command, arguments) ?? AuthorizeReach(reach) ?? AuthorizeChannels(command, arguments);
     }
 
     /// <summary>
@@ -146,6 +146,13 @@ public sealed record Selector
 
     /// <summary>Returns true if all keys with this prefix may be read.</summary>
     public bool AllowsPrefix(ReadOnlySpan<byte> prefix) => AllowsPrefix(prefix, KeyRights.Read);
+
+    /// <summary>Returns true if some access to a key is allowed, if only to its metadata.</summary>
+    internal bool AllowsKey(ReadOnlySpan<byte> key)
+    {
+        var steps = StepsMax;
+        return AllowsKey(key, KeyRights.None, ref steps);
+    }
 
     internal bool AllowsPrefix(ReadOnlySpan<byte> prefix, KeyRights rights)
     {
@@ -180,6 +187,21 @@ public sealed record Selector
         if (target > 0 && !AllowsKey(arguments[target], KeyRights.Write, ref steps)) return Deny(arguments[target]);
         if (AllowsAllKeys(KeyRights.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
         return new(DenialKind.ManyKeys, option);
+    }
+
+    private Denial? AuthorizeReach(KeyReach? reach)
+    {
+        if (reach is null) return null;
+        foreach (var pattern in Keys)
+            if (reach.GrantedBy is { } grant && pattern.Pattern.Is(grant) && (pattern.Rights & reach.Rights) == reach.Rights) return null;
+        foreach (var prefix in reach.Prefixes)
+        {
+            // One pattern may allow reading a prefix, and another writing it.
+            if (!AllowsPrefix(prefix, reach.Rights & KeyRights.Read) || !AllowsPrefix(prefix, reach.Rights & KeyRights.Write))
+                return Deny(reach.GrantedBy ?? [.. prefix, (byte)'*']);
+        }
+
+        return null;
     }
 
     private Denial? AuthorizeChannels(CommandSpec command, RequestArguments arguments)

@@ -101,13 +101,20 @@ public sealed record User(string Name)
     /// </summary>
     /// <param name="command">The command.</param>
     /// <param name="arguments">The arguments. The command name among them is ignored.</param>
-    internal Denial? Authorize(CommandSpec command, RequestArguments arguments)
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments) =>
+        IsUnrestricted ? null : Authorize(command, arguments, command.ReachIn(arguments));
+
+    /// <inheritdoc cref="Authorize(CommandSpec, RequestArguments)"/>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The arguments.</param>
+    /// <param name="reach">The keys that the request reaches without naming them; null if there are none.</param>
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach)
     {
         if (IsUnrestricted) return null;
         Denial? denial = null;
         foreach (var selector in Selectors)
         {
-            if (selector.Authorize(command, arguments) is not { } selectorDenial) return null;
+            if (selector.Authorize(command, arguments, reach) is not { } selectorDenial) return null;
             if (denial is null || denial.Kind < selectorDenial.Kind) denial = selectorDenial;
         }
 
@@ -128,10 +135,19 @@ public sealed record User(string Name)
     /// <summary>Returns true if the user may read all keys with this prefix.</summary>
     public bool MayReadAll(ReadOnlySpan<byte> prefix) => MayAccessAll(prefix, KeyRights.Read);
 
+    /// <summary>Returns true if any selector allows the keys with a prefix. That alone does not authorize a command (rule R39).</summary>
     internal bool MayAccessAll(ReadOnlySpan<byte> prefix, KeyRights rights)
     {
         foreach (var selector in Selectors)
             if (selector.AllowsPrefix(prefix, rights)) return true;
+        return false;
+    }
+
+    /// <summary>Returns true if the user may know whether a key exists.</summary>
+    internal bool MayKnowOf(ReadOnlySpan<byte> key)
+    {
+        foreach (var selector in Selectors)
+            if (selector.AllowsKey(key)) return true;
         return false;
     }
 

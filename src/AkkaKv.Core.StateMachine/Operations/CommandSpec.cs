@@ -102,6 +102,12 @@ internal abstract class CommandSpec
     /// </summary>
     public virtual string? UndeclaredKeyOption(RequestArguments arguments) => null;
 
+    /// <summary>
+    /// Returns the keys that a request reaches without naming them; null if there are none. A command whose reach depends on the state,
+    /// such as a query of an index, is authorized again when it runs.
+    /// </summary>
+    public virtual KeyReach? ReachIn(RequestArguments arguments) => null;
+
     /// <summary>Returns the arguments that decide a request's permissions at a feature level.</summary>
     public virtual RequestArguments ToAuthorize(Features features, RequestArguments arguments) => arguments;
 

@@ -66,6 +66,9 @@ internal sealed class Authentication
     /// <summary>True if the user was looked up in the server's current list.</summary>
     public bool IsCurrent => ReferenceEquals(_users, _monitor.Users);
 
+    /// <summary>Returns the user as the server's list has it now, without changing the client. Callable from any thread.</summary>
+    public User? FindLatestUser() => User is { } user && !IsPermanent ? _monitor.Users.Find(user.Name) : User;
+
     public void MarkProvisional()
     {
         _probe = _monitor.LastProbe;

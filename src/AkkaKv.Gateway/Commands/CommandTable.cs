@@ -65,6 +65,8 @@ internal static class CommandTable
 
     public static readonly CommandSpec ShardSubscribe = Find("ssubscribe"u8)!;
 
+    public static readonly CommandSpec Monitor = Find("monitor"u8)!;
+
     public static readonly CommandSpec Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
 
     public static readonly CommandSpec BeginBackup = AllWithSubcommands.Single(static entry => entry.Name == "backup|begin");

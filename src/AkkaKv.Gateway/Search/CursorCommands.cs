@@ -33,7 +33,7 @@ internal static class CursorCommands
         if (reader.Left > 0)
             reader.RejectNext();
         var cursors = context.Gateway.Search.Cursors;
-        var user = context.Client.User!;
+        var user = UserOf(context, arguments);
         var id = IdIn(arguments);
         if (reader.Error is null && cursors.Read(id, user, count, context.Settings.Now) is { } page)
             page.Write(context.Replies);
@@ -47,12 +47,15 @@ internal static class CursorCommands
 
     private static void Delete(CommandContext context, RequestArguments arguments)
     {
-        var isDeleted = context.Gateway.Search.Cursors.Delete(IdIn(arguments), context.Client.User!, context.Settings.Now);
+        var isDeleted = context.Gateway.Search.Cursors.Delete(IdIn(arguments), UserOf(context, arguments), context.Settings.Now);
         context.ReplyOkOrError(isDeleted ? null : "Cursor does not exist");
     }
 
     private static void Collect(CommandContext context, RequestArguments arguments) =>
         context.Replies.Integer(context.Gateway.Search.Cursors.Expire(context.Settings.Now));
+
+    private static CursorUser UserOf(CommandContext context, RequestArguments arguments) =>
+        new(context.Client.User!, CommandTable.Find(arguments)!, arguments);
 
     private static long IdIn(RequestArguments arguments) => RespNumber.TryParse(arguments[3], out var id) ? id : 0;
 }

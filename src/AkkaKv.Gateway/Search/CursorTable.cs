@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Gateway.Memory;
@@ -63,7 +64,7 @@ internal sealed class CursorTable(TableCharge charge)
 
     /// <summary>Takes the next page, and deletes the cursor after the last. Returns null if the user has no such cursor.</summary>
     /// <param name="count">The most rows; null for as many as before.</param>
-    public CursorPage? Read(long id, User user, long? count, long now)
+    public CursorPage? Read(long id, CursorUser user, long? count, long now)
     {
         lock (_lock)
         {
@@ -81,7 +82,7 @@ internal sealed class CursorTable(TableCharge charge)
     }
 
     /// <summary>Returns false if the user has no such cursor.</summary>
-    public bool Delete(long id, User user, long now)
+    public bool Delete(long id, CursorUser user, long now)
     {
         lock (_lock)
             return Find(id, user, now) is not null && Remove(id);
@@ -120,11 +121,8 @@ internal sealed class CursorTable(TableCharge charge)
         rows.End.Value == result.Count && rows.End.Value - rows.Start.Value < count;
 
     /// <summary>The user's permissions may have changed since the aggregation.</summary>
-    private Entry? Find(long id, User user, long now) =>
-        _open.TryGetValue(id, out var entry) && !entry.IsExpired(now) && entry.UserName == user.Name
-        && (user.IsUnrestricted || entry.Cursor.Prefixes.All(prefix => user.MayReadAll(prefix)))
-            ? entry
-            : null;
+    private Entry? Find(long id, CursorUser user, long now) =>
+        _open.TryGetValue(id, out var entry) && !entry.IsExpired(now) && user.MayUse(entry.Cursor, entry.UserName) ? entry : null;
 
     private bool Remove(long id)
     {
@@ -144,6 +142,17 @@ internal sealed class CursorTable(TableCharge charge)
 
         public bool IsExpired(long now) => now - UsedAt > Cursor.Options.IdleMilliseconds;
     }
+}
+
+/// <summary>A user with its request for a cursor.</summary>
+internal readonly ref struct CursorUser(User user, CommandSpec command, RequestArguments arguments)
+{
+    private readonly RequestArguments _arguments = arguments;
+
+    /// <param name="cursor">It reaches the keys of its index (rule R39).</param>
+    /// <param name="owner">The name of the user that has opened it.</param>
+    public bool MayUse(AggregateCursor cursor, string owner) =>
+        owner == user.Name && user.Authorize(command, _arguments, new KeyReach(cursor.Prefixes)) is null;
 }
 
 /// <summary>The rows of one reply.</summary>

@@ -65,8 +65,8 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
 
     /// <summary>Returns true if a command needs <see cref="AskShards"/>, as far as this server knows without a linearizable read.</summary>
     public bool NeedsShards(Operation operation, RequestArguments arguments, User? caller) =>
-        operation is ShardedRead && context.View.State is { Shard: { } shard } state
-        && NeedsShards(shard, state.Indexes.Catalog.Find(arguments[1]), caller);
+        operation is ShardedRead read && context.View.State is { Shard: { } shard } state
+        && NeedsShards(read, arguments, shard, state.Indexes.Catalog.Find(arguments[1]), caller);
 
     /// <summary>Returns why a read cannot use the index that it has opened; null if it can, or has opened none.</summary>
     public WaitReason? FindWaitReason(Operation operation, RequestArguments arguments, ReadSet readSet, User? caller)
@@ -74,7 +74,7 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
         if (readSet.Index is not { } index)
             return null;
         _counters = index.Listed?.Index.Counters;
-        if (operation is ShardedRead && NeedsShards(index.Shard, index.Listed, caller))
+        if (operation is ShardedRead read && NeedsShards(read, arguments, index.Shard, index.Listed, caller))
             return WaitReason.Shards;
         if (!((IndexRead)operation).MustWaitFor(index))
             return null;
@@ -155,9 +155,9 @@ internal sealed class QueryExecutor(CommandContext context, SearchService search
             page.Write(context.Replies);
     }
 
-    private bool NeedsShards(ShardState? shard, ListedIndex? index, User? caller)
+    private bool NeedsShards(ShardedRead read, RequestArguments arguments, ShardState? shard, ListedIndex? index, User? caller)
     {
-        if (!ShardedRead.NeedsShards(shard, index, caller))
+        if (!read.NeedsShards(arguments, shard, index, caller))
             return false;
         _sharded ??= new ShardedQuery(context, search.Parts, (int)context.View.State.Settings[SearchModule.DefaultDialect]);
         _sharded.Target = (shard!, index!);

@@ -229,14 +229,14 @@ internal sealed class ClientState(
 
     /// <summary>
     /// Looks up the user again if that is due. Returns false if the client must be disconnected, because
-    /// <see cref="Authentication.TryRefresh"/> says so or the user may no longer access a subscribed channel.
+    /// <see cref="Authentication.TryRefresh"/> says so or the user may no longer access a subscribed channel, or be a monitor.
     /// </summary>
     public bool TryRefreshUser(bool areUsersCurrent)
     {
         if (Authentication.IsCurrent && !(areUsersCurrent && Authentication.IsProvisional))
             return true;
         return Authentication.TryRefresh(areUsersCurrent, mayLogOut: Messages is null || IsSentinel)
-            && (IsSentinel || User is not { } user || Subscriptions?.AreAllowed(user) != false);
+            && (IsSentinel || User is not { } user || (Subscriptions?.AreAllowed(user) != false && monitors.IsAllowed(this, user)));
     }
 
     /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>

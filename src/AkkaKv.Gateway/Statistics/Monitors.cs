@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -24,12 +26,17 @@ internal sealed class Monitors(IReplicaView view, Channels channels)
     private const string Escaped = "\"\\\n\r\t\a\b";
     private const string EscapeLetters = "\"\\nrtab";
 
+    private static readonly OwnedRequest Request = new("monitor");
+
     private readonly Lock _lock = new();
     private volatile ClientState[] _clients = [];
 
     public bool IsActive => _clients.Length > 0;
 
     public bool Has(ClientState client) => Array.IndexOf(_clients, client) >= 0;
+
+    /// <summary>Returns false for a monitor whose user may no longer run MONITOR.</summary>
+    public bool IsAllowed(ClientState client, User user) => !Has(client) || user.Authorize(CommandTable.Monitor, Request.Arguments) is null;
 
     /// <summary>Adds a monitor.</summary>
     /// <returns>False if the limit is reached.</returns>

@@ -194,6 +194,13 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, ICa
             var client = tracker.Client;
             if (client is null || (tracker.SkipsOwn && client.IsOrigin(origin)))
                 continue;
+            if (keys != AllKeys && !tracker.MayLearnOf(keys))
+            {
+                // A client that has stopped tracking meanwhile needs no message. Any other must discard its cache.
+                tracker.Client?.Drop("it tracks keys for which its user no longer has permission");
+                continue;
+            }
+
             if (tracker.Redirect != 0)
                 client = clients.Find(tracker.Redirect);
             if (client is null)

@@ -1,5 +1,7 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -14,7 +16,12 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
     /// </summary>
     private const int KeysPerCommandMax = 16_384;
 
+    private static readonly OwnedRequest Request = new("client", "tracking"u8.ToArray());
+
     private volatile ClientState? _client = client;
+
+    /// <summary>The last user that <see cref="MayTrack"/> the prefixes.</summary>
+    private volatile User? _allowedUser;
     private int _keysOfCommand;
 
     /// <summary>The client; null after tracking is turned off, although the table may still refer to this tracker.</summary>
@@ -60,6 +67,26 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
     /// <summary>Returns the memory of prefixes, of which the tracker and the table each have a copy.</summary>
     public static long BytesOf(IEnumerable<byte[]> prefixes) =>
         prefixes.Sum(static prefix => Subscriptions.EntryBytes + (2L * prefix.Length));
+
+    /// <summary>Returns true if a user may have tracking on. Its prefixes reach keys that it does not name (rule R39).</summary>
+    public static bool MayTrack(User user, byte[][] prefixes) =>
+        user.Authorize(CommandTable.Tracking, Request.Arguments, new KeyReach(prefixes)) is null;
+
+    /// <summary>
+    /// Returns true if the server's current users allow the client to learn that some keys have changed. This is decided for each message,
+    /// because one that is redirected does not pass the client's own checks.
+    /// </summary>
+    public bool MayLearnOf(byte[][] changed)
+    {
+        if (_client?.Authentication.FindLatestUser() is not { } user)
+            return false;
+        if (user.IsUnrestricted)
+            return true;
+        if (!ReferenceEquals(user, _allowedUser) && !MayTrack(user, Prefixes))
+            return false;
+        _allowedUser = user;
+        return IsBroadcast || Array.TrueForAll(changed, key => user.MayKnowOf(key));
+    }
 
     /// <summary>Returns true if the client made this change itself and has set NOLOOP.</summary>
     public bool IsOwn(in KeyChange change) => SkipsOwn && _client?.IsOrigin(change.Origin) == true;

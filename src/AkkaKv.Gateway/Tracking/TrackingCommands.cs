@@ -159,7 +159,8 @@ internal static class TrackingCommands
         // Prefixes accumulate across calls. Without any, all keys are tracked.
         if (isBroadcast && prefixes.Count == 0 && before is null)
             prefixes.Add([]);
-        if (!prefixes.TrueForAll(prefix => context.Client.User!.MayReadAll(prefix)))
+        byte[][] allPrefixes = [.. before?.Prefixes ?? [], .. prefixes];
+        if (!Tracker.MayTrack(context.Client.User!, allPrefixes))
             return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
         if (!context.Client.Memory.TryKeep(Tracker.BytesOf(prefixes)))
             return context.Gateway.ClientMemory.Error;
@@ -170,7 +171,7 @@ internal static class TrackingCommands
             IsOptOut = isOptOut,
             SkipsOwn = skipsOwn,
             Redirect = redirect,
-            Prefixes = [.. before?.Prefixes ?? [], .. prefixes],
+            Prefixes = allPrefixes,
         };
         return null;
     }

@@ -24,6 +24,11 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
     private static readonly string[] Elements = [.. Enumerable.Range(0, ElementCount).Select(i => $"x{i}".PadRight(ElementBytes, '.'))];
     private static readonly string LongValue = string.Concat(Elements);
 
+    private static readonly Lazy<List<RouteScenario>> RecordedSmall = new(static () => Record(isLarge: false));
+
+    /// <summary>The scenarios at the small size, which are recorded once.</summary>
+    public static List<RouteScenario> Small => RecordedSmall.Value;
+
     /// <summary>Starts a gateway whose clock stands still, so that replies do not depend on when a request arrives.</summary>
     public static GatewayFixture StartGateway()
     {
@@ -66,6 +71,17 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
         }
 
         return scenarios;
+    }
+
+    /// <summary>Records the steps of requests that are not among the examples.</summary>
+    public static List<RouteStep> StepsOf(string[] lines)
+    {
+        using var fixture = StartGateway();
+        using var client = new ProcessorClient(fixture.Context);
+        var scenario = new RouteScenario("", []);
+        foreach (var line in lines)
+            scenario.Add(client, Split(line), isPreparation: false);
+        return scenario.Steps;
     }
 
     /// <summary>Returns true if a step sends the command that the scenario is named after.</summary>

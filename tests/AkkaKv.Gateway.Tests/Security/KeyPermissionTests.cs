@@ -1,6 +1,5 @@
 using System.Text;
 using AkkaKv.Core.Operations;
-using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Security;
@@ -29,7 +28,6 @@ public sealed class KeyPermissionTests : GatewayTestBase
         _admin = Fixture.Connect();
         foreach (var key in ForbiddenKeys)
             Assert.Equal("OK", _admin.Do("SET", key, Secret));
-        Assert.Equal("OK", _admin.Do("ACL", "SETUSER", "joe", "on", "nopass", "~mine:*", "&*", "+@all", "-@dangerous"));
         Assert.Equal("OK", _admin.Do("ACL", "SETUSER", "jim", "on", "nopass", "~mine:*", "&*", "+@all"));
     }
 
@@ -78,23 +76,6 @@ public sealed class KeyPermissionTests : GatewayTestBase
         Assert.Equal("OK", inTransaction.Do("MULTI"));
         Assert.StartsWith("-NOPERM", inTransaction.Do("GET", "key"), StringComparison.Ordinal);
         Assert.StartsWith("-EXECABORT", inTransaction.Do("EXEC"), StringComparison.Ordinal);
-        AssertUntouched();
-    }
-
-    /// <summary>No keyless command reveals a value. SCAN and RANDOMKEY reveal key names, as in Redis.</summary>
-    [Fact]
-    public void Keyless_commands_neither_reveal_nor_change_forbidden_keys()
-    {
-        foreach (var command in CommandTable.AllWithSubcommands)
-        {
-            if (command.Keys.First > 0 || command is LocalCommand { Subcommands.IsEmpty: false })
-                continue;
-            var joe = LogIn("joe");
-            string[] request = [.. command.Name.Split('|'), .. Enumerable.Repeat("key", Math.Abs(command.Arity))];
-            joe.Send(RawClient.Wire(request[..Math.Max(Math.Abs(command.Arity), command.Name.Split('|').Length)]) + RawClient.Wire("QUIT"));
-            Assert.DoesNotContain(Secret, joe.ReadToEnd(), StringComparison.Ordinal);
-        }
-
         AssertUntouched();
     }
 

@@ -51,6 +51,7 @@ internal static class CommandList
         <= FeatureLevel.V5 => "0.2.0",
         FeatureLevel.V6 => "0.3.0",
         FeatureLevel.V7 => "0.4.0",
+        FeatureLevel.V8 => "0.5.0",
         _ => throw new InvalidOperationException($"Name the release of feature level {level} in {nameof(CommandList)}."),
     };
 }

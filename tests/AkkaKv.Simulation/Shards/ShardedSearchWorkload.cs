@@ -90,7 +90,9 @@ internal sealed class ShardedSearchWorkload(SimulatedDeployment deployment, Prng
     private void Ask(Query query)
     {
         var state = query.Server?.Replica?.State;
-        if (state?.Indexes.Catalog.Find("docs"u8) is not { } index || !ShardedRead.NeedsShards(state.Shard, index, caller: null))
+        var read = (ShardedRead)OperationTable.Find(query.Command.Arguments)!;
+        if (state?.Indexes.Catalog.Find("docs"u8) is not { } index
+            || !read.NeedsShards(query.Command.Arguments, state.Shard, index, caller: null))
         {
             BeginQuery();
             return;

@@ -14,9 +14,9 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
         "ERR a script or transaction cannot read an index, because its shard does not serve all slots; send the command by itself";
 
     /// <summary>Returns true if a read must ask the shards. Otherwise this server has the whole result, or an error.</summary>
-    public static bool NeedsShards(ShardState? shard, ListedIndex? index, User? caller) =>
+    public bool NeedsShards(RequestArguments arguments, ShardState? shard, ListedIndex? index, User? caller) =>
         shard is { ServesAll: false } && index is not null && FindRefusal(shard) is null
-        && (caller is null || index.Index.Definition.Prefixes.All(prefix => caller.MayReadAll(prefix)));
+        && caller?.Authorize(this, arguments, new KeyReach(index.Index.Definition.Prefixes)) is null;
 
     /// <summary>Writes this shard's part of the result. Returns the error, or null.</summary>
     /// <param name="arguments">The client's command.</param>
@@ -37,7 +37,7 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
         var (opened, shard) = (x.Read.Index, x.Read.Index is { } snapshot ? snapshot.Shard : x.Shard);
         var isPartial = opened is null || x.Read.IsInPinnedTransaction
             ? shard is { ServesAll: false }
-            : NeedsShards(shard, opened.Listed, x.Caller);
+            : NeedsShards(x.Arguments, shard, opened.Listed, x.Caller);
         return FindRefusal(shard) ?? (isPartial ? PartialError : base.Execute(ref x, budget));
     }
 

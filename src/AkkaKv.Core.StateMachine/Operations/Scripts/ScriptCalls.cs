@@ -150,8 +150,9 @@ internal sealed class ScriptCalls
             ? operation
             : ConnectionCommand.Find(arguments, Context.ClusterFeatures);
 
+    /// <summary>A script cannot read the change stream, and a command on an index checks its own reach.</summary>
     private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
-        caller.Authorize(command, command.ToAuthorize(Context.Features, arguments))?.ToError(caller.Name);
+        caller.Authorize(command, command.ToAuthorize(Context.Features, arguments), reach: null)?.ToError(caller.Name);
 
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {
