@@ -72,7 +72,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _sender.InputBytes, Input.Bytes, _processor.Requests.ParserBytes, _sender.UnsentBytes, _processor.Pushes.Borrowed, AwaitsClient,
         _socket.BytesReceived, _socket.BytesSent, _socket.LastReceivedAt);
 
-    public int BacklogBytes => _socket.BacklogMemoryBytes;
+    public long BacklogBytes => _socket.BacklogMemoryBytes;
 
     private bool AwaitsClient => _phase is ConnectionPhase.Receiving or ConnectionPhase.Sending;
 
@@ -137,6 +137,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             case ConnectionPhase.Sending when ready == NativeSocket.In:
                 if (!_sender.TryReadAhead())
                     End(null);
+                else if (_sender.TrySetAside())
+                    RunTimeSlice();
                 break;
             case ConnectionPhase.Sending:
                 if (TrySend())
@@ -145,6 +147,9 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             case ConnectionPhase.Lingering:
                 if (_socket.Discard(Input) is 0 or NativeSocket.Broken)
                     End(null);
+                break;
+            case ConnectionPhase.Waiting when ready == NativeSocket.Out:
+                RunTimeSlice(); // The client reads the replies that were set aside.
                 break;
             case ConnectionPhase.Waiting:
                 if ((ready & ~NativeSocket.In) != 0 || _socket.ReadAhead() is 0 or NativeSocket.Broken)
@@ -317,6 +322,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                     _processor.ReleaseReplies();
                     Input.Release();
                     WaitUntilWoken();
+                    if (_socket.SetAsideBytes > 0)
+                        _socket.Watch(NativeSocket.Out); // The end of the input must not end the connection before these are sent.
                     return;
                 case ProcessorStep.Hold:
                     WaitUntilWoken();
@@ -325,8 +332,12 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                     if (TrySend())
                         Yield();
                     return;
+                case ProcessorStep.Flush:
+                    if (TryFlush())
+                        Yield();
+                    return;
                 default:
-                    if (TrySend())
+                    if (TryFlush())
                         CloseGracefully();
                     return;
             }
@@ -368,7 +379,9 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     /// <summary>Returns true if there is input to process. Otherwise sets the phase accordingly.</summary>
     private bool Follow(ReceiveOutcome outcome)
     {
-        if (outcome == ReceiveOutcome.WaitForInput)
+        if (outcome == ReceiveOutcome.WaitForInput && _socket.SetAsideBytes > 0)
+            WaitForClientToRead();
+        else if (outcome == ReceiveOutcome.WaitForInput)
             WaitForInput();
         else if (outcome == ReceiveOutcome.Yield)
             Yield();
@@ -410,19 +423,30 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         return TrySend();
     }
 
-    /// <summary>Sends the replies. Returns false if the rest has to wait, or the connection has ended.</summary>
+    /// <summary>Sends the replies, or sets them aside. Returns false if the client must read first, or the connection has ended.</summary>
     private bool TrySend()
     {
         var outcome = _sender.Send();
+        if (outcome == SendOutcome.Complete || (outcome == SendOutcome.Partial && _sender.TrySetAside()))
+            return true;
         if (outcome == SendOutcome.Partial)
-        {
-            _sender.AwaitClient();
-            _phase = ConnectionPhase.Sending;
-        }
-
-        if (outcome == SendOutcome.Broken)
+            WaitForClientToRead();
+        else
             End(null);
-        return outcome == SendOutcome.Complete;
+        return false;
+    }
+
+    /// <summary>Like <see cref="TrySend"/>, but sets nothing aside.</summary>
+    private bool TryFlush()
+    {
+        _sender.RequireFlush();
+        return TrySend();
+    }
+
+    private void WaitForClientToRead()
+    {
+        _sender.AwaitClient();
+        _phase = ConnectionPhase.Sending;
     }
 
     private void RefreshUser()

@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Connections;
 
-/// <summary>The result of <see cref="ClientSocket.Send"/>.</summary>
+/// <summary>The result of <see cref="ClientSocket.Send(ReplyWriter)"/>.</summary>
 internal enum SendOutcome
 {
     Complete,
@@ -23,7 +23,10 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     private readonly InputBacklog _backlog = new();
     private PolledConnection? _connection;
 
-    /// <summary>How much of the current output has been sent.</summary>
+    /// <summary>The output that precedes the processor's; null if there is none.</summary>
+    private ReplyBacklog? _setAside;
+
+    /// <summary>How much of the oldest output has been sent.</summary>
     private int _sendOffset;
 
     public long Descriptor => _connection?.Descriptor ?? -1;
@@ -34,8 +37,11 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     /// <summary>The input that <see cref="ReadAhead"/> has stored.</summary>
     public int BacklogBytes => _backlog.Bytes;
 
-    /// <inheritdoc cref="InputBacklog.MemoryBytes"/>
-    public int BacklogMemoryBytes => _backlog.MemoryBytes;
+    /// <summary>The output that <see cref="SetAside"/> has stored.</summary>
+    public long SetAsideBytes => _setAside?.Bytes ?? 0;
+
+    /// <summary>The memory of the input that was read ahead, and of the output that was set aside.</summary>
+    public long BacklogMemoryBytes => _backlog.MemoryBytes + (_setAside?.MemoryBytes ?? 0);
 
     public long BytesReceived { get; private set; }
 
@@ -74,10 +80,55 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
         return _connection!.Receive(input.GetSpan());
     }
 
-    /// <summary>Sends as much of the output as possible, and clears it once all is sent.</summary>
+    /// <summary>Sends as much as possible of what was set aside and then of the output, and clears the output once all is sent.</summary>
     public SendOutcome Send(ReplyWriter output)
     {
         var left = loop.GetSendBudget();
+        while (_setAside?.First is { } earlier)
+        {
+            if (Send(earlier, ref left) is not SendOutcome.Complete and var unfinished)
+                return unfinished;
+            _setAside.RemoveFirst();
+        }
+
+        _setAside = null;
+        var outcome = Send(output, ref left);
+        if (outcome == SendOutcome.Complete)
+            output.Clear();
+        return outcome;
+    }
+
+    /// <summary>
+    /// Stores the unsent part of the output for a later <see cref="Send(ReplyWriter)"/>. Returns the writer for further replies: the same
+    /// one, now empty, or another if the socket has kept it.
+    /// </summary>
+    public ReplyWriter SetAside(ReplyWriter output)
+    {
+        var isOldest = SetAsideBytes == 0;
+        _setAside ??= new ReplyBacklog();
+        if (output.Length > ReplyBacklog.CopiedBytesMax)
+        {
+            _setAside.Add(output);
+            return loop.Replies.Take();
+        }
+
+        _setAside.Copy(output, isOldest ? _sendOffset : 0);
+        if (isOldest)
+            _sendOffset = 0;
+        output.Clear();
+        return output;
+    }
+
+    public void Dispose()
+    {
+        _connection?.Dispose();
+        _backlog.Dispose();
+        _setAside?.Dispose();
+    }
+
+    /// <param name="left">The rest of the loop's send budget, in bytes.</param>
+    private SendOutcome Send(ReplyWriter output, ref int left)
+    {
         while (_sendOffset < output.Length)
         {
             var chunk = output.From(_sendOffset).Span;
@@ -91,14 +142,7 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
         }
 
         _sendOffset = 0;
-        output.Clear();
         return SendOutcome.Complete;
-    }
-
-    public void Dispose()
-    {
-        _connection?.Dispose();
-        _backlog.Dispose();
     }
 
     private int Count(int received)

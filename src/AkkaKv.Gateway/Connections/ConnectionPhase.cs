@@ -18,7 +18,7 @@ internal enum ConnectionPhase : byte
     /// <summary>Has replies, and waits for the <see cref="ConnectionBatch"/> to send them.</summary>
     BatchedForOutput,
 
-    /// <summary>Waits for the socket to accept the rest of the replies.</summary>
+    /// <summary>Waits for the socket to accept the rest of the replies, and reads ahead if the client sends instead of reading.</summary>
     Sending,
 
     /// <summary>Waits for the replica or for a permit.</summary>

@@ -5,9 +5,9 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>
-/// Sends one client's replies, and charges the memory that the client holds. The input of a client that does not read is read ahead, which
-/// prevents a deadlock with clients such as redis-py that read no reply until they have sent their whole pipeline. Redis buffers the
-/// replies in that case; this server buffers the requests, which take no more memory than the client has sent.
+/// Sends one client's replies, and charges the memory that the client holds. Clients such as redis-py read no reply until they have sent
+/// their whole pipeline, so the server must hold either the requests or their replies. It reads the input of such a client ahead, and
+/// executes it where the replies are likely to take less memory: see <see cref="TrySetAside"/>.
 /// </summary>
 /// <remarks>Used on the loop's thread; any thread may read the properties. After a result of false, the connection must end.</remarks>
 internal sealed class ReplySender(
@@ -26,6 +26,15 @@ internal sealed class ReplySender(
     /// <summary>When reading ahead begins, unless the client reads replies first.</summary>
     private long _readsAheadAt;
 
+    /// <summary>True if input has been read ahead since the client last read replies. A client that only pauses has sent none.</summary>
+    private bool _hasReadAhead;
+
+    /// <summary>The <see cref="ExecutedBytes"/> when the client last read replies.</summary>
+    private long _executedBefore;
+
+    /// <summary>True if no command may run until all replies have been sent.</summary>
+    private bool _mustFlush;
+
     /// <summary>True once the client has shut down its side of the connection.</summary>
     private bool _isInputClosed;
 
@@ -40,32 +49,63 @@ internal sealed class ReplySender(
 
     /// <summary>A short pipeline is read ahead while any memory is free, because its client may send all of it first.</summary>
     private bool HasRoomForInput =>
-        !clientMemory.IsShort || (InputBytes < clientMemory.Limit / 16 && clientMemory.FreeBytes > 0);
+        !clientMemory.IsShort || (InputBytes + socket.SetAsideBytes < clientMemory.Limit / 16 && clientMemory.FreeBytes > 0);
+
+    /// <summary>All input that the processor has consumed.</summary>
+    private long ExecutedBytes => socket.BytesReceived - InputBytes;
 
     /// <summary>Sends the replies. A client that exceeds a limit counts as <see cref="SendOutcome.Broken"/>.</summary>
     public SendOutcome Send()
     {
         var replies = processor.Replies;
-        var ownBytes = replies.Length - processor.Pushes.BorrowedBytes;
+        var ownBytes = socket.SetAsideBytes + replies.Length - processor.Pushes.BorrowedBytes;
         if (ownBytes > UnlimitedReplyBytesMax && _client.OutputLimit.IsHardLimitReachedBy(ownBytes))
         {
             _client.DropForOutput();
             return SendOutcome.Broken;
         }
 
-        var outcome = replies.Length == 0 ? SendOutcome.Complete : socket.Send(replies);
+        var sentBefore = socket.BytesSent;
+        var outcome = ownBytes == 0 ? SendOutcome.Complete : socket.Send(replies);
         if (outcome == SendOutcome.Partial)
         {
-            _readsAheadAt = loop.Now + ReadAheadAfterMilliseconds;
-            UnsentBytes = ownBytes;
+            if (UnsentBytes == 0 || socket.BytesSent > sentBefore)
+                (_readsAheadAt, _hasReadAhead, _executedBefore) = (loop.Now + ReadAheadAfterMilliseconds, false, ExecutedBytes);
+            UnsentBytes = socket.SetAsideBytes + replies.Length - processor.Pushes.BorrowedBytes;
         }
 
         if (outcome != SendOutcome.Complete)
             return outcome;
         UnsentBytes = 0;
+        _mustFlush = false;
         _isReadAheadSuspended = false;
         processor.Pushes.Release();
         return SendOutcome.Complete;
+    }
+
+    /// <summary>Prevents <see cref="TrySetAside"/> until all replies have been sent.</summary>
+    public void RequireFlush() => _mustFlush = true;
+
+    /// <summary>
+    /// Sets the unsent replies aside and returns true, if the client sends without reading and its next commands are to run.
+    /// </summary>
+    /// <remarks>
+    /// Commands run while the unsent replies are shorter than the requests that they have replaced, so a pipeline of writes costs only its
+    /// replies. They also run while the replies are shorter than the requests that wait, because short replies may follow long ones. A
+    /// client therefore holds at most twice the smaller of its requests and its replies, plus the replies of one step.
+    /// </remarks>
+    public bool TrySetAside()
+    {
+        if (!_hasReadAhead || _mustFlush || _client.User is null || processor.Waits.IsDraining || IsThrottled(loop.Now))
+            return false;
+        var replies = processor.Replies;
+        if (socket.SetAsideBytes + replies.Length > Math.Max(ExecutedBytes - _executedBefore, InputBytes))
+            return false;
+
+        processor.ReplaceReplies(socket.SetAside(replies));
+        processor.Pushes.ReleaseBorrowed();
+        UnsentBytes = socket.SetAsideBytes;
+        return true;
     }
 
     /// <summary>Waits for the client to read, after <see cref="SendOutcome.Partial"/>. It must not hold up others meanwhile.</summary>
@@ -81,6 +121,7 @@ internal sealed class ReplySender(
     {
         var received = socket.ReadAhead();
         _isInputClosed = received == 0;
+        _hasReadAhead |= received > 0;
         if (received == NativeSocket.Broken)
             return false;
         RecordProgress();
@@ -109,15 +150,16 @@ internal sealed class ReplySender(
         Watch();
     }
 
-    /// <summary>
-    /// Returns true if input is to be read ahead now. Without memory, the client is slowed down to the pace at which it reads. If it
-    /// reads nothing at all, it may be waiting to send, so reading continues until the client is done or some client is evicted.
-    /// </summary>
     private bool ShouldReadAhead(long now)
     {
         var wantsInput = now >= _readsAheadAt && !_isInputClosed;
-        _isReadAheadSuspended = wantsInput && !HasRoomForInput
-            && now < Deadline.After(_readsAheadAt, settings.StallTime);
+        _isReadAheadSuspended = wantsInput && IsThrottled(now);
         return wantsInput && !_isReadAheadSuspended;
     }
+
+    /// <summary>
+    /// Without memory, the client is slowed down to the pace at which it reads. If it reads nothing at all, it may be waiting to send, so
+    /// it is served until it is done or some client is evicted.
+    /// </summary>
+    private bool IsThrottled(long now) => !HasRoomForInput && now < Deadline.After(_readsAheadAt, settings.StallTime);
 }

@@ -33,6 +33,9 @@ internal sealed class MemoryReservation(GatewaySettings settings, ClientMemory c
     /// <summary>The part of <see cref="Bytes"/> that the client does not have yet.</summary>
     public long MissingBytes => Bytes - Charge.CommandBytes;
 
+    /// <summary>True if the size could be granted once all other clients have freed their buffers.</summary>
+    public bool FitsBesideOwnBuffers => MissingBytes <= clientMemory.ReservableBytes - clientMemory.KeptBytes - Charge.BufferBytes;
+
     /// <summary>True if <see cref="End"/> has anything to do.</summary>
     public bool IsActive => Bytes > 0 || Charge.ReservedBytes > 0;
 

@@ -63,6 +63,12 @@ internal sealed class PushWriter(Channels channels, ClientState client)
     public void Release()
     {
         client.Messages?.OnSent();
+        ReleaseBorrowed();
+    }
+
+    /// <summary>Releases the shared message. If it is still unsent, it counts as the client's own output from now on.</summary>
+    public void ReleaseBorrowed()
+    {
         if (Borrowed is not null)
             channels.Release(Borrowed);
         Borrowed = null;

@@ -100,6 +100,14 @@ internal sealed class CommandContext : IDisposable
         _replies = null;
     }
 
+    /// <summary>Continues with an empty writer, after the connection has taken the unsent replies. Runs on the loop's thread.</summary>
+    public void ReplaceReplies(ReplyWriter empty)
+    {
+        Invariant.Holds(empty.Length == 0);
+        _replies = empty;
+        _replies.IsResp3 = Client.IsResp3;
+    }
+
     /// <summary>Marks the start of the current command's reply.</summary>
     public void BeginReply()
     {

@@ -136,6 +136,9 @@ internal sealed class CommandProcessor : IDisposable
     /// <inheritdoc cref="CommandContext.ReleaseReplies"/>
     public void ReleaseReplies() => _context.ReleaseReplies();
 
+    /// <inheritdoc cref="CommandContext.ReplaceReplies"/>
+    public void ReplaceReplies(ReplyWriter empty) => _context.ReplaceReplies(empty);
+
     /// <summary>Completes <see cref="ProcessorStep.Gather"/> with the number of bytes received, which may be 0.</summary>
     public void OnGathered(int bytes)
     {

@@ -10,8 +10,8 @@ internal interface IClientConnection
 
     ConnectionStatus Status { get; }
 
-    /// <summary>The memory of the input that was read ahead, and that the client's processor has not got yet.</summary>
-    int BacklogBytes { get; }
+    /// <summary>The memory that the client's processor does not see: input that was read ahead, and replies that were set aside.</summary>
+    long BacklogBytes { get; }
 
     /// <summary>Notifies the connection, which reacts later on its own thread.</summary>
     void Signal(ClientSignals signals);

@@ -1,6 +1,9 @@
 namespace AkkaKv.Gateway.Sessions;
 
-/// <summary>What a <see cref="CommandProcessor"/> needs from its connection before it can advance.</summary>
+/// <summary>
+/// What a <see cref="CommandProcessor"/> needs from its connection before it can advance. Where a step sends the replies, the connection
+/// may set them aside instead, except in <see cref="Flush"/> and <see cref="Close"/>.
+/// </summary>
 internal enum ProcessorStep
 {
     /// <summary>Nothing. <see cref="CommandProcessor.Advance"/> never returns this step.</summary>
@@ -17,6 +20,9 @@ internal enum ProcessorStep
 
     /// <summary>Send the replies, and yield to other clients.</summary>
     Send,
+
+    /// <summary>Like <see cref="Send"/>, but wait for the client to read all replies, because the command needs their memory.</summary>
+    Flush,
 
     /// <summary>Wait for <see cref="ClientSignals.Resume"/>. Until then, the replica's thread may use the processor's buffers.</summary>
     Suspend,

@@ -133,6 +133,8 @@ internal sealed class ProcessorWaits(
             return Submit();
         if (context.Replies.Length > 0)
             return ProcessorStep.Send;
+        if (context.Client.Connection.Status.UnsentBytes > 0 && !context.Reservation.FitsBesideOwnBuffers)
+            return ProcessorStep.Flush; // The queue would refuse a command that fits once the client has read.
         reads.ReleasePermit();
         reads.Cold.Release();
         writes.ReleaseBuffer();

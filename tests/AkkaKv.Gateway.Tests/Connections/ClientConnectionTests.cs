@@ -258,8 +258,8 @@ public class ClientConnectionTests : TransportTestBase
             client.Expect($"$10000\r\n{text}\r\n");
         await sending.WaitAsync(RawClient.Timeout);
 
-        int BufferedBytes() =>
-            int.Parse(other.Do("CLIENT", "LIST", "ID", id).Split(" qbuf=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
+        int BufferedBytes() => other.Do("CLIENT", "LIST", "ID", id).Split(' ').Select(static field => field.Split('='))
+            .Where(static field => field[0] is "qbuf" or "omem").Sum(static field => int.Parse(field[1], CultureInfo.InvariantCulture));
     }
 
     /// <summary>The whole reply takes longer than the idle timeout, but each 256 KiB chunk takes far less.</summary>

@@ -43,7 +43,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
 
     public ConnectionStatus Status => default;
 
-    public int BacklogBytes => 0;
+    public long BacklogBytes => 0;
 
     public long Now => (FrozenAt ?? EventLoop.Clock) + _skippedMilliseconds;
 
