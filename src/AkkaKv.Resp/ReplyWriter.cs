@@ -108,8 +108,7 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// </summary>
     public void Error(string text)
     {
-        var bytesMax = Encoding.UTF8.GetMaxByteCount(text.Length);
-        var span = Reserve(bytesMax + 3);
+        var span = Reserve(Encoding.UTF8.GetByteCount(text) + 3);
         span[0] = (byte)'-';
         var body = span[1..];
         var length = Encoding.UTF8.GetBytes(text, body);
@@ -318,6 +317,15 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 
         bytes.CopyTo(Reserve(bytes.Length));
         _end += bytes.Length;
+    }
+
+    /// <summary>Like <see cref="Raw"/>, for a short part of a long value. Beyond <see cref="LengthMax"/> it takes no memory.</summary>
+    public void RawUnlessTooLong(ReadOnlySpan<byte> part)
+    {
+        if (IsChunked && IsTooLong)
+            RawBorrowed(Zeroes.AsMemory(0, part.Length));
+        else
+            Raw(part);
     }
 
     /// <summary>
