@@ -5,6 +5,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.RedisTypes.Geo;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -110,7 +111,7 @@ internal sealed class DocumentValues
                 : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), budget, out isPresent);
             if (budget.IsExhausted) problem = TooMuchWork;
             _fields.Add((_values.WrittenCount, isPresent));
-            if (problem is not null) return $"field '{Errors.Quote(field.Name)}': {problem}";
+            if (problem is not null) return $"field '{BoundedText.Quote(field.Name)}': {problem}";
         }
 
         return null;

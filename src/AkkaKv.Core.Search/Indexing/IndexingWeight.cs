@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Core.Json;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -84,9 +84,9 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
 
     /// <summary>Returns the field of a hash, or the names with which a JSON path begins.</summary>
     private static string PartOf(DocumentPath path) => path.Json is null
-        ? Encoding.Latin1.GetString(path.Text)
+        ? BoundedText.KeyOf(path.Text)
         : string.Concat(path.Json.Steps.Select(NameOf).TakeWhile(static name => name is not null));
 
     private static string? NameOf(JsonStep step) =>
-        step is { IsRecursive: false, Selectors: [JsonName name] } ? Encoding.Latin1.GetString(name.Quoted) : null;
+        step is { IsRecursive: false, Selectors: [JsonName name] } ? BoundedText.KeyOf(name.Quoted) : null;
 }

@@ -212,13 +212,13 @@ public sealed record Selector
         for (var i = 1; i <= last && i < arguments.Count; i++)
         {
             if (!AllowsChannel(arguments[i], command.Channels == ChannelUse.Patterns, ref steps))
-                return new(DenialKind.Channel, Errors.Quote(arguments[i]));
+                return new(DenialKind.Channel, BoundedText.Quote(arguments[i]));
         }
 
         return null;
     }
 
-    private static Denial Deny(ReadOnlySpan<byte> key) => new(DenialKind.Key, Errors.Quote(key));
+    private static Denial Deny(ReadOnlySpan<byte> key) => new(DenialKind.Key, BoundedText.Quote(key));
 
     private static string NoEffect(string all, string reset, string list) =>
         $"Adding a pattern after the * pattern (or the '{all}' flag) is not valid and does not have any effect. "

@@ -76,7 +76,7 @@ public sealed record User(string Name)
         this with { Selectors = [.. Selectors.Select(one => one.WithCommands(replace))] };
 
     /// <summary>Returns the stored form of a password.</summary>
-    public static string HashOf(ReadOnlySpan<byte> password) => Convert.ToHexStringLower(SHA256.HashData(password));
+    public static string HashOf(ReadOnlySpan<byte> password) => BoundedText.Hex(SHA256.HashData(password));
 
     /// <summary>Returns the rule with any clear-text password replaced by its hash, so that it may be stored and shown.</summary>
     public static string WithoutPassword(string rule) => rule switch

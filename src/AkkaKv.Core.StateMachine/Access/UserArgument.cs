@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Access;
 
@@ -28,7 +29,7 @@ internal static class UserArgument
     public static string? Decode(ReadOnlySpan<byte> argument, Features features, out UserList users) =>
         IsStructured(argument, features)
             ? DecodeStructured(argument, out users)
-            : UserList.Read(Encoding.Latin1.GetString(argument), features, out users);
+            : UserList.Read(BoundedText.Latin1(argument, UserList.TextBytesMax + 1), features, out users);
 
     /// <summary>
     /// Decodes an argument of SHARD, whose text is read by <see cref="UserList.ReadUntrimmed"/>. Returns null if it is invalid.
@@ -38,7 +39,7 @@ internal static class UserArgument
         UserList users;
         var problem = IsStructured(argument, features)
             ? DecodeStructured(argument, out users)
-            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), features, out users);
+            : UserList.ReadUntrimmed(BoundedText.Latin1(argument, UserList.TextBytesMax + 1), features, out users);
         return problem is null ? users : null;
     }
 

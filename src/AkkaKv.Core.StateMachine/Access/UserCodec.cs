@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Access;
 
@@ -106,7 +107,7 @@ internal static class UserCodec
     }
 
     private static string? ReadText(ref ReadOnlySpan<byte> rest) =>
-        Varint.TryReadBytes(ref rest, out var bytes) ? Encoding.Latin1.GetString(bytes) : null;
+        Varint.TryReadBytes(ref rest, out var bytes) ? BoundedText.Latin1(bytes, BoundedText.BytesMax) : null;
 
     private static byte? ReadByte(ref ReadOnlySpan<byte> rest)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
@@ -6,6 +5,7 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Staging;
 
@@ -58,8 +58,9 @@ internal static class StagedDefinitions
         {
             if (owners.Find(NameTree.At(function)) is not { IsFound: true } owner || libraries.Find(owner.Value).IsFound) continue;
             x.Reply.Error(
-                $"ERR the function '{Errors.Quote(NameTree.At(function))}' of the staged library '{Errors.Quote(function.Value)}' "
-                + $"already exists in the library '{Errors.Quote(owner.Value)}'; nothing was changed");
+                $"ERR the function '{BoundedText.Quote(NameTree.At(function))}' of the staged library "
+                + $"'{BoundedText.Quote(function.Value)}' already exists in the library '{BoundedText.Quote(owner.Value)}'; "
+                + "nothing was changed");
             return false;
         }
 
@@ -111,7 +112,7 @@ internal static class StagedDefinitions
 
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
         for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
-            Libraries.Remove(ref x, Encoding.ASCII.GetString(NameTree.At(library)));
+            Libraries.Remove(ref x, NameTree.At(library));
         for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
             Libraries.Add(ref x, NameTree.At(library), library.Value);
         for (var script = loaded.Elements.First; script.IsFound; script.MoveNext())

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
@@ -66,12 +65,11 @@ internal static class StagedScripts
     public static string? AddLibrary(ref Execution staged, scoped ReadOnlySpan<byte> body)
     {
         if (!Varint.TryReadBytes(ref body, out var name) || !ItemValidator.IsLibrary(name, body)) return "a library is malformed";
-        Libraries.Remove(ref staged, Encoding.ASCII.GetString(name));
+        Libraries.Remove(ref staged, name);
         var functions = staged.GetTable(SystemTables.Functions);
-        foreach (var function in LibraryRecord.Read(body).Functions)
+        foreach (var key in LibraryRecord.Read(body).FunctionKeys)
         {
-            var key = Libraries.KeyOf(function.Name);
-            if (functions.Find(key).IsFound) return $"the function '{Errors.Quote(key)}' is defined twice";
+            if (functions.Find(key).IsFound) return $"the function '{BoundedText.Quote(key)}' is defined twice";
             functions = functions.Put(key, name);
         }
 

@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Staging;
 
@@ -158,11 +159,11 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             }
 
             if (reply.Written.Span is not [(byte)'-', .. var message]) return null;
-            error = Errors.Quote(message.TrimEnd("\r\n"u8));
+            error = BoundedText.Quote(message.TrimEnd("\r\n"u8));
         }
 
         var key = command.Operation.Keys.FirstIn(command.Arguments);
-        var subject = key > 0 && key < command.Arguments.Count ? $" on key '{Errors.Quote(command.Arguments[key])}'" : "";
+        var subject = key > 0 && key < command.Arguments.Count ? $" on key '{BoundedText.Quote(command.Arguments[key])}'" : "";
         return $"'{command.Operation.Name}'{subject} failed: {error}";
     }
 }

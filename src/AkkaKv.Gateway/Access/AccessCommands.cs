@@ -71,13 +71,13 @@ internal static class AccessCommands
     private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Settings.Users);
 
     private static string ArgumentOf(CommandContext context, UserList users) =>
-        Encoding.Latin1.GetString(UserArgument.Encode(users, context.View.State.Features));
+        BoundedText.Latin1(UserArgument.Encode(users, context.View.State.Features), BoundedText.BytesMax);
 
     private static string[] From(RequestArguments arguments, int index)
     {
         var texts = new string[arguments.Count - index];
         for (var i = 0; i < texts.Length; i++)
-            texts[i] = Encoding.Latin1.GetString(arguments[index + i]);
+            texts[i] = BoundedText.Latin1(arguments[index + i], LocalCommand.ComposedBytesMax);
         return texts;
     }
 
@@ -152,7 +152,7 @@ internal static class AccessCommands
     private static void GetUser(CommandContext context, RequestArguments arguments)
     {
         var replies = context.Replies;
-        if (context.Gateway.UsersMonitor.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+        if (context.Gateway.UsersMonitor.Users.Find(BoundedText.Latin1(arguments[2], UserList.TextBytesMax)) is not { } user)
         {
             replies.Null();
             return;
@@ -235,10 +235,10 @@ internal static class AccessCommands
     private static void DryRun(CommandContext context, RequestArguments arguments)
     {
         var request = arguments.From(3);
-        if (context.Gateway.UsersMonitor.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
-            context.Replies.Error($"ERR User '{Errors.Quote(arguments[2])}' not found");
+        if (context.Gateway.UsersMonitor.Users.Find(BoundedText.Latin1(arguments[2], UserList.TextBytesMax)) is not { } user)
+            context.Replies.Error($"ERR User '{BoundedText.Quote(arguments[2])}' not found");
         else if (CommandTable.Find(request) is not { } command)
-            context.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");
+            context.Replies.Error($"ERR Command '{BoundedText.Quote(request[0])}' not found");
         else if (!command.Accepts(request.Count))
             context.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
         else if (user.Authorize(command, request) is { } denial)
@@ -252,10 +252,10 @@ internal static class AccessCommands
         var commands = CommandTable.AllWithSubcommands;
         if (arguments.Count == 2)
             WriteLines(context, CategoryNames.Keys);
-        else if (CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
+        else if (CategoryNames.TryGetValue(BoundedText.Name(arguments[2]), out var category))
             WriteLines(context, commands.Where(command => (command.Categories & category) != 0).Select(static command => command.Name));
         else
-            context.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
+            context.Replies.Error($"ERR Unknown category '{BoundedText.Quote(arguments[2])}'");
     }
 
     private static void GeneratePassword(CommandContext context, RequestArguments arguments)

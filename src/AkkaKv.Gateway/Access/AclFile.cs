@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Access;
 
@@ -23,10 +24,9 @@ internal sealed partial record AclFile(string Text, ImmutableArray<string> Warni
     public static AclFile Read(string file)
     {
         // Without a byte order mark, the bytes are used unchanged, as in Redis. With one, the text becomes UTF-8, which clients send.
-        using var reader = new StreamReader(file, Encoding.Latin1);
-        var text = reader.ReadToEnd();
-        if (!reader.CurrentEncoding.Equals(Encoding.Latin1))
-            text = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
+        var (text, encoding) = BoundedText.Read(File.OpenRead(file), Encoding.Latin1);
+        if (!encoding.Equals(Encoding.Latin1))
+            text = BoundedText.Latin1(Encoding.UTF8.GetBytes(text), BoundedText.BytesMax);
         return Of(text);
     }
 
@@ -41,8 +41,8 @@ internal sealed partial record AclFile(string Text, ImmutableArray<string> Warni
         {
             if (UserList.Read(Of(user.ToString()).Text, out var read) is not null || !read.IsSameAs(UserList.Open.With(user)))
             {
-                return $"an ACL file cannot describe the user '{Errors.Quote(Encoding.Latin1.GetBytes(user.Name))}', because its name or a "
-                    + "rule contains white space, ends in a parenthesis, or ends in the byte 0x85 or 0xA0";
+                return $"an ACL file cannot describe the user '{BoundedText.Quote(Encoding.Latin1.GetBytes(user.Name))}', because "
+                    + "its name or a rule contains white space, ends in a parenthesis, or ends in the byte 0x85 or 0xA0";
             }
 
             lines.Append(user).Append('\n');

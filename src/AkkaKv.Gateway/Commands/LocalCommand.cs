@@ -29,6 +29,9 @@ internal sealed class LocalCommand(
     KeySpec keys = default, WaitPredicate? isDone = null)
     : CommandSpec(group, syntax, summary, flags, keys)
 {
+    /// <summary>The most bytes of a request with a <see cref="Compose"/>, whose arguments become strings on the event loop.</summary>
+    public const int ComposedBytesMax = 1024 * 1024;
+
     /// <summary>The interval for checking <see cref="IsDone"/>. The leader reports the progress of other servers at that rate.</summary>
     private const int PollMilliseconds = 50;
 

@@ -31,6 +31,8 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
             return Errors.WrongNumberOfArguments(command.Name);
         if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
+        if (command is LocalCommand { Compose: not null } && BytesOf(arguments) > LocalCommand.ComposedBytesMax)
+            return $"ERR the arguments of '{command.Name}' are longer than the {LocalCommand.ComposedBytesMax} bytes allowed";
         if (command is Operation { Level: > 1 } newer and not KeysInSlot && newer.Level > context.View.State.Level)
             return Errors.NotYetSupported(command.Name);
         if (client.User is not { IsUnrestricted: true } && CheckPermissions(command, arguments, logsDenial) is { } rejection)
@@ -76,6 +78,15 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
         return denial.ToError(user.Name);
     }
 
+    /// <summary>Each argument counts one byte more, so that empty ones are limited too.</summary>
+    private static long BytesOf(RequestArguments arguments)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += arguments[i].Length + 1;
+        return bytes;
+    }
+
     private static string RejectUnknown(ClientState client, RequestArguments arguments)
     {
         var name = arguments[0];
@@ -89,5 +100,5 @@ internal sealed class CommandValidator(CommandContext context, ServerTopology to
     }
 
     private static string Truncate(ReadOnlySpan<byte> bytes, int bytesMax) =>
-        Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, bytesMax)]);
+        BoundedText.Latin1(BoundedText.Prefix(bytes, bytesMax), ShownBytesMax);
 }

@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -13,7 +13,7 @@ internal sealed class ConfiguredUserCache
     public UserList? Parse(ReadOnlySpan<byte> permissions, Features features)
     {
         if (permissions.IsEmpty) return null;
-        var text = Encoding.Latin1.GetString(permissions);
+        var text = BoundedText.Latin1(permissions, BoundedText.BytesMax);
         if (_parsed.TryGetValue((text, features.Level), out var cached)) return cached;
         if (_bytes > UserList.TextBytesMax)
         {

@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -17,8 +17,9 @@ internal abstract class FunctionCall(int code, string name, string summary, Comm
 
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
-        var name = Encoding.UTF8.GetString(x[1]);
-        var owner = x.GetTable(SystemTables.Functions).Find(Libraries.KeyOf(name));
+        // A key has at least one byte for three of the name, so a long name need not be converted to find that it is absent.
+        var functions = x.GetTable(SystemTables.Functions);
+        var owner = x[1].Length / 3 > functions.Elements.Bytes ? default : functions.Find(Libraries.KeyOf(x[1]));
         if (!owner.IsFound)
         {
             x.Reply.Error("ERR Function not found");
@@ -27,6 +28,6 @@ internal abstract class FunctionCall(int code, string name, string summary, Comm
 
         var library = LibraryRecord.Read(x.GetTable(SystemTables.Libraries).Find(owner.Value).Value);
         if (engine.Compiled.Open(ref x, library.Source, isLibrary: true) is { } compiled)
-            engine.Run(ref x, compiled, name, Is(CommandFlags.ReadOnly));
+            engine.Run(ref x, compiled, BoundedText.Name(x[1]), Is(CommandFlags.ReadOnly));
     }
 }

@@ -14,7 +14,7 @@ internal sealed class FunctionLoad() : Operation(
     internal override string? CheckAt(Features features, RequestArguments arguments)
     {
         if (arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(2, "REPLACE"u8)))
-            return $"ERR Unknown option given: {Errors.Quote(arguments[2])}";
+            return $"ERR Unknown option given: {BoundedText.Quote(arguments[2])}";
         return ScriptOperation.CheckSourceLength(arguments[arguments.Count - 1].Length, features);
     }
 
@@ -34,7 +34,7 @@ internal sealed class FunctionDelete() : Operation(
         if (!x.TryBeginDefinitionChange()) return;
 
         // Cluster clients send the command to every shard, and only the first of them finds the library.
-        if (Libraries.Remove(ref x, Encoding.UTF8.GetString(x[2])) || x.Shard is not null) x.Reply.Ok();
+        if (Libraries.Remove(ref x, x[2]) || x.Shard is not null) x.Reply.Ok();
         else x.Reply.Error("ERR Library not found");
     }
 }
@@ -88,10 +88,10 @@ internal sealed class FunctionList() : Operation(
         {
             reply.Map(3);
             reply.Bulk("name"u8);
-            reply.Bulk(name);
+            reply.Bulk(library.TextAt(name));
             reply.Bulk("description"u8);
             if (description is null) reply.Null();
-            else reply.Bulk(description);
+            else reply.Bulk(library.TextAt(description.Value));
             reply.Bulk("flags"u8);
             reply.Set(int.PopCount(flags));
             for (var i = 0; i < FunctionFlags.Names.Length; i++)
@@ -117,7 +117,7 @@ internal sealed class FunctionList() : Operation(
             {
                 if (arguments.Is(i, "WITHCODE"u8) && !options.HasCode) options.HasCode = true;
                 else if (!arguments.Is(i, "LIBRARYNAME"u8) || options.Pattern > 0)
-                    options.Error = $"ERR Unknown argument {Errors.Quote(arguments[i])}";
+                    options.Error = $"ERR Unknown argument {BoundedText.Quote(arguments[i])}";
                 else if (++i == arguments.Count) options.Error = "ERR library name argument was not given";
                 else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i], features);
             }

@@ -8,8 +8,21 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>Adds and removes function libraries.</summary>
 internal static class Libraries
 {
-    /// <summary>Returns the field under which a function is stored.</summary>
-    public static byte[] KeyOf(string name) => Encoding.ASCII.GetBytes(name.ToLowerInvariant());
+    /// <summary>Returns the field under which a function is stored: its name in lower case, with question marks beyond ASCII.</summary>
+    public static byte[] KeyOf(ReadOnlySpan<byte> name)
+    {
+        var key = new byte[name.Length];
+        var length = 0;
+        while (!name.IsEmpty)
+        {
+            Rune.DecodeFromUtf8(name, out var character, out var read);
+            name = name[read..];
+            var lower = Rune.ToLowerInvariant(character);
+            for (var i = 0; i < lower.Utf16SequenceLength; i++) key[length++] = (byte)(lower.IsAscii ? lower.Value : '?');
+        }
+
+        return length == key.Length ? key : key[..length];
+    }
 
     /// <summary>Adds a library and returns its name. On failure, it changes nothing, replies with the error and returns null.</summary>
     /// <param name="source">The library's source.</param>
@@ -31,7 +44,7 @@ internal static class Libraries
 
         if (x.Log.Databases.Scripts.FunctionsOf(ref x, compiled) is not { } functions) return null;
         var (before, owners) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
-        if (exists) Remove(ref x, name);
+        if (exists) Remove(ref x, Encoding.ASCII.GetBytes(name));
         var (libraries, known) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
         var record = LibraryRecord.Write(compiled.Id, functions, source);
         var error = x.MayStoreScript(libraries, record.Length)
@@ -39,8 +52,9 @@ internal static class Libraries
             : LegacyErrors.TooManyFunctions;
         foreach (var function in functions)
         {
-            if (known.Find(KeyOf(function.Name)).IsFound) error ??= $"ERR Function {function.Name} already exists";
-            known = known.Put(KeyOf(function.Name), Encoding.ASCII.GetBytes(name));
+            var key = KeyOf(Encoding.UTF8.GetBytes(function.Name));
+            if (known.Find(key).IsFound) error ??= $"ERR Function {function.Name} already exists";
+            known = known.Put(key, Encoding.ASCII.GetBytes(name));
         }
 
         x.Budget.ChargeBytes(record.Length + (functions.Count * Limits.ElementWriteBytes));
@@ -54,21 +68,21 @@ internal static class Libraries
     /// <summary>Adds the <see cref="LibraryRecord"/> of another shard. Neither the library nor its functions may exist.</summary>
     public static void Add(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> record)
     {
-        foreach (var function in LibraryRecord.Read(record).Functions)
-            x.SetTable(SystemTables.Functions, x.GetTable(SystemTables.Functions).Put(KeyOf(function.Name), name));
+        foreach (var key in LibraryRecord.Read(record).FunctionKeys)
+            x.SetTable(SystemTables.Functions, x.GetTable(SystemTables.Functions).Put(key, name));
         x.SetTable(SystemTables.Libraries, x.GetTable(SystemTables.Libraries).Put(name, record));
     }
 
     /// <summary>Removes a library and its functions. Returns false if it does not exist.</summary>
-    public static bool Remove(ref Execution x, string name)
+    public static bool Remove(ref Execution x, scoped ReadOnlySpan<byte> name)
     {
         var (libraries, functions) = (x.GetTable(SystemTables.Libraries), x.GetTable(SystemTables.Functions));
-        var cursor = libraries.Find(Encoding.UTF8.GetBytes(name));
+        var cursor = libraries.Find(name);
         if (!cursor.IsFound) return false;
-        foreach (var function in LibraryRecord.Read(cursor.Value).Functions)
+        foreach (var key in LibraryRecord.Read(cursor.Value).FunctionKeys)
         {
             x.Budget.ChargeBytes(Limits.ElementWriteBytes);
-            functions = functions.Remove(KeyOf(function.Name));
+            functions = functions.Remove(key);
         }
 
         x.SetTable(SystemTables.Functions, functions);

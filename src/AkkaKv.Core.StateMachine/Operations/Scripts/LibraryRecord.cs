@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -22,22 +23,35 @@ internal readonly ref struct LibraryRecord
 
     public ReadOnlySpan<byte> Source { get; }
 
-    public List<(string Name, int Flags, string? Description)> Functions
+    /// <summary>The functions, with their texts as ranges for <see cref="TextAt"/>.</summary>
+    public List<(Range Name, int Flags, Range? Description)> Functions
     {
         get
         {
-            var rest = _functions;
-            var functions = new List<(string, int, string?)>();
-            while (!rest.IsEmpty)
+            var functions = new List<(Range, int, Range?)>();
+            for (var offset = 0; offset < _functions.Length;)
             {
-                var flags = rest[0];
-                rest = rest[1..];
-                functions.Add((Take(ref rest)!, flags, Take(ref rest)));
+                var flags = _functions[offset++];
+                functions.Add((Take(ref offset)!.Value, flags, Take(ref offset)));
             }
 
             return functions;
         }
     }
+
+    /// <summary>The <see cref="Libraries.KeyOf"/> of each function.</summary>
+    public List<byte[]> FunctionKeys
+    {
+        get
+        {
+            var keys = new List<byte[]>();
+            foreach (var function in Functions) keys.Add(Libraries.KeyOf(_functions[function.Name]));
+            return keys;
+        }
+    }
+
+    /// <summary>Returns a name or a description in valid UTF-8.</summary>
+    public ReadOnlySpan<byte> TextAt(Range range) => BoundedText.Repair(_functions[range]);
 
     public static LibraryRecord Read(ReadOnlySpan<byte> bytes)
     {
@@ -95,12 +109,12 @@ internal readonly ref struct LibraryRecord
         target.Write(bytes);
     }
 
-    private static string? Take(scoped ref ReadOnlySpan<byte> rest)
+    private Range? Take(ref int offset)
     {
+        var rest = _functions[offset..];
         Invariant.Holds(Varint.TryRead(ref rest, out var length));
-        if (length == 0) return null;
-        var text = Encoding.UTF8.GetString(rest[..(int)(length - 1)]);
-        rest = rest[(int)(length - 1)..];
-        return text;
+        var start = _functions.Length - rest.Length;
+        offset = start + Math.Max(0, (int)length - 1);
+        return length == 0 ? null : start..offset;
     }
 }

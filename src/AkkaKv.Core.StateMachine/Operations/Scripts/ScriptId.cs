@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -48,7 +49,7 @@ internal readonly record struct ScriptId(UInt128 Prefix, uint Suffix)
     {
         Span<byte> hash = stackalloc byte[Length];
         CopyTo(hash);
-        return Convert.ToHexStringLower(hash);
+        return BoundedText.Hex(hash);
     }
 
     public static ScriptId FromBytes(ReadOnlySpan<byte> hash) =>

@@ -44,7 +44,7 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x[3].Length);
-        var caller = x[2].IsEmpty ? null : CallerOf(x, Encoding.Latin1.GetString(x[2]));
+        var caller = x[2].IsEmpty ? null : CallerOf(x, BoundedText.Latin1(x[2], UserList.TextBytesMax + 1));
         var counts = x[4].IsEmpty ? null : new SubscriberCounts(x[4], ScriptIn(x.Arguments).Arguments);
         x.Budget.ChargeElements(counts?.Count ?? 0);
         x.Log.Databases.Scripts.Subscribers = counts;

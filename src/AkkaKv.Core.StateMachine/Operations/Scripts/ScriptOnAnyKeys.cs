@@ -42,7 +42,7 @@ internal sealed class ScriptOnAnyKeys() : ScriptEnvelope(367, "SCRIPTONANYKEYS c
     }
 
     internal override void Run(ref Execution x) =>
-        RunScript(ref x, x.Count > 2 ? CallerOf(Encoding.Latin1.GetString(x[2]), x.Log.Users) : null);
+        RunScript(ref x, x.Count > 2 ? CallerOf(BoundedText.Latin1(x[2], UserList.TextBytesMax + 1), x.Log.Users) : null);
 
     /// <summary>A user that has been deleted in the meantime has no permissions.</summary>
     private static User CallerOf(string name, UserList? users) => users?.Find(name) ?? new User(name);

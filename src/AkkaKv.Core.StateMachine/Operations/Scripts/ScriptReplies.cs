@@ -180,7 +180,7 @@ internal static class ScriptReplies
         // A reply that is too long ends the script. The limit on its length allows for two copies.
         if (text.Length > ShortTextBytesMax && reply.Length + (DecodedBytes / 2L * text.Length) > reply.LengthMax) reply.LengthMax = -1;
         if (reply.IsTooLong) call.Work(call.StepsLeft + 1);
-        return Encoding.UTF8.GetString(Charged(ref call, text));
+        return BoundedText.Unbounded(Charged(ref call, text));
     }
 
     private static ReadOnlySpan<byte> Charged(ref LuaCall call, LuaString text)

@@ -1,4 +1,4 @@
-using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -20,7 +20,7 @@ internal readonly record struct Shebang(int Length, bool? OnlyReads, string? Lib
         if (!source.StartsWith("#!"u8)) return isLibrary ? Invalid("Missing library metadata") : default;
         var end = source.IndexOf((byte)'\n');
         if (end < 0) return Invalid(isLibrary ? "Invalid library metadata" : "Invalid script shebang");
-        var tokens = Encoding.UTF8.GetString(source[..Math.Min(end, BytesMax)]).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var tokens = BoundedText.Utf8(source[..end], BytesMax).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (!tokens[0].Equals("#!lua", StringComparison.OrdinalIgnoreCase))
             return Invalid(isLibrary ? $"Engine '{tokens[0][2..]}' not found" : $"Unexpected engine in script shebang: {tokens[0]}");
         var shebang = new Shebang(end, false, null, null) { Flags = 0 };

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -16,7 +15,7 @@ internal sealed class SubscriberCounts
     /// <param name="script">The arguments of the script command.</param>
     internal SubscriberCounts(ReadOnlySpan<byte> encoded, RequestArguments script)
     {
-        while (TryRead(ref encoded, out var index, out var counts)) _channels[Encoding.Latin1.GetString(script[index])] = counts;
+        while (TryRead(ref encoded, out var index, out var counts)) _channels[BoundedText.KeyOf(script[index])] = counts;
     }
 
     /// <summary>The number of channels.</summary>
@@ -43,7 +42,7 @@ internal sealed class SubscriberCounts
     /// <summary>Returns 0 for a channel that was not recorded.</summary>
     internal int Of(ReadOnlySpan<byte> channel, bool isSharded)
     {
-        var (plain, sharded) = _channels.GetValueOrDefault(Encoding.Latin1.GetString(channel));
+        var (plain, sharded) = _channels.GetValueOrDefault(BoundedText.KeyOf(channel));
         return isSharded ? sharded : plain;
     }
 

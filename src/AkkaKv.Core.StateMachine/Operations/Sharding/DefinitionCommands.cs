@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations.Scripts;
@@ -128,7 +127,7 @@ internal sealed class ShardDefine() : ShardOperation(
 
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
         foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
-            Libraries.Remove(ref x, Encoding.UTF8.GetString(part.Name.Span));
+            Libraries.Remove(ref x, part.Name.Span);
         foreach (var part in parts) Apply(ref x, part);
         ModuleTable.Definitions.Receive(ref x, parts, isComplete: basis == 0);
         x.Budget.ChargeBytes(offered.Bytes);
