@@ -5,6 +5,7 @@ using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Json;
 
@@ -33,7 +34,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
         var document = new JsonTree(elements, new WorkBudget(long.MaxValue, elements.Bytes));
         using var text = new JsonBuffer(document.Budget);
         new JsonFormatter(document, text).Write(document.Root);
-        if (document.Budget.IsExhausted) throw new InvalidDataException($"key '{Errors.Quote(item.Key)}' {ItemValidator.IsMalformed}");
+        if (document.Budget.IsExhausted) throw new InvalidDataException($"key '{BoundedText.Quote(item.Key)}' {ItemValidator.IsMalformed}");
         commands.Add("JSON.SET"u8).Add(item.Key).Add("$"u8).Add(text.Written);
     }
 

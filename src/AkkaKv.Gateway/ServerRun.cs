@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
@@ -9,7 +10,7 @@ internal sealed class ServerRun
     private readonly long _started = Stopwatch.GetTimestamp();
 
     /// <summary>The <c>run_id</c>: 40 random hexadecimal digits.</summary>
-    public string Id { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));
+    public string Id { get; } = BoundedText.Hex(RandomNumberGenerator.GetBytes(20));
 
     public TimeSpan Uptime => Stopwatch.GetElapsedTime(_started);
 

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Actors;
@@ -14,6 +13,7 @@ using AkkaKv.Gateway;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
+using AkkaKv.Resp;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
 using static AkkaKv.Hosting.CommandArgument;
@@ -337,7 +337,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             try
             {
                 if (callbackFailure is not null) system.Log.Error(callbackFailure, "The application's onFatal callback failed");
-                if (!report.IsEmpty) system.Log.Error("{0}", Encoding.ASCII.GetString(report).TrimEnd());
+                if (!report.IsEmpty) system.Log.Error("{0}", BoundedText.Ascii(report, BoundedText.BytesMax).TrimEnd());
                 system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
                 _ = system.Terminate();
                 return;

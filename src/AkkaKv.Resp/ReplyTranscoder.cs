@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace AkkaKv.Resp;
 
 /// <summary>
@@ -79,7 +77,7 @@ internal static class ReplyTranscoder
         else if (type == (byte)'=')
             writer.Bulk(reply[(start + FormatPrefixBytes)..^2]);
         else
-            writer.Error(Encoding.UTF8.GetString(reply[start..^2]));
+            BoundedText.WriteError(writer, "", reply[start..^2], "");
     }
 
     /// <summary>Writes an aggregate's header and returns the number of elements that the caller still has to copy.</summary>

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace AkkaKv.Resp;
 
 /// <summary>The reply types of RESP2 and RESP3.</summary>
@@ -56,7 +54,7 @@ internal sealed record RespValue(RespKind Kind, ReadOnlyMemory<byte> Bytes, long
     /// <summary>The bytes decoded as UTF-8, or the formatted number for <see cref="RespKind.Integer"/>.</summary>
     public string Text => Kind == RespKind.Integer
         ? Integer.ToString(System.Globalization.CultureInfo.InvariantCulture)
-        : Encoding.UTF8.GetString(Bytes.Span);
+        : BoundedText.Unbounded(Bytes.Span);
 
     public bool IsError => Kind == RespKind.Error;
 

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Actors;
 
@@ -40,7 +41,7 @@ internal static class ClaimFormat
         if ((ClaimKind)bytes[0] is not ((ClaimKind.Member or ClaimKind.Shard) and var kind)) return OperationStatus.Done;
 
         // The host appears in logs and in error replies.
-        var host = Encoding.UTF8.GetString(bytes.Slice(HeaderBytes, bytes[HeaderBytes - 1]));
+        var host = BoundedText.Name(bytes.Slice(HeaderBytes, bytes[HeaderBytes - 1]));
         if (Uri.CheckHostName(host) == UriHostNameType.Unknown || !IsOneWord(host))
             return OperationStatus.InvalidData;
         var port = BinaryPrimitives.ReadUInt16LittleEndian(bytes[18..]);

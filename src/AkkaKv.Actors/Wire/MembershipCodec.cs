@@ -4,6 +4,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Actors;
 
@@ -51,7 +52,7 @@ internal static class MembershipCodec
 
     /// <summary>The address appears in logs, in error replies and in the origin file, so one that could break a line is dropped.</summary>
     private static string ReadClaimant(ref WireReader reader) =>
-        Encoding.UTF8.GetString(reader.Block().Span) is { Length: <= ClaimantLengthMax } text && ClaimFormat.IsOneWord(text) ? text : "";
+        BoundedText.Name(reader.Block().Span) is { Length: <= ClaimantLengthMax } text && ClaimFormat.IsOneWord(text) ? text : "";
 
     private static ImmutableArray<DesiredMember> ReadMembers(ref WireReader reader)
     {
@@ -59,7 +60,7 @@ internal static class MembershipCodec
         while (members.Count < members.Capacity)
         {
             var (id, isVoter) = (reader.Int32(), reader.Bool());
-            members.Add(new DesiredMember(id, Encoding.UTF8.GetString(reader.Block().Span), isVoter));
+            members.Add(new DesiredMember(id, BoundedText.Name(reader.Block().Span), isVoter));
         }
 
         return members.MoveToImmutable();

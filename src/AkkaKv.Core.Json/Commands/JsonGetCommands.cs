@@ -66,7 +66,7 @@ internal sealed class JsonGet() : JsonCommand(
         var isLegacy = paths.TrueForAll(static path => path.IsLegacy);
         using var name = new JsonBuffer(document.Budget);
         formatter.Open(JsonKind.Object);
-        foreach (var path in paths.DistinctBy(static path => Convert.ToHexString(path.Source)))
+        foreach (var path in paths.DistinctBy(static path => BoundedText.KeyOf(path.Source)))
         {
             name.Truncate(0);
             JsonString.Write(path.Source, name);

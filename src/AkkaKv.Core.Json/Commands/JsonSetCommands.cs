@@ -137,7 +137,7 @@ internal sealed class JsonMSet() : JsonPutCommand(
         var documents = new OrderedDictionary<string, JsonTree>(StringComparer.Ordinal);
         for (var i = 1; i < x.Count && budget.Visit(KeyCost) && budget.Allocate(2L * x[i].Length) && budget.Hold(KeyBytes); i += 3)
         {
-            var key = Encoding.Latin1.GetString(x[i]);
+            var key = BoundedText.KeyOf(x[i]);
             var error = Parse(x, i + 1, budget, out var path, out var value);
             if (!documents.TryGetValue(key, out var document))
                 error ??= Open(path.IsRoot ? x.Peek(x[i]) : x.Find(x[i]), path, budget, out document);

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Json;
 
@@ -24,7 +24,7 @@ internal sealed record JsonPath(byte[] Source, bool IsLegacy, List<JsonStep> Ste
     public bool CanAddMember => IsStatic && Steps is [.., { Selectors: [JsonName] }];
 
     /// <summary>The start of the path, for an error.</summary>
-    public string Text => Errors.Quote(Source);
+    public string Text => BoundedText.Quote(Source);
 
     /// <summary>The <see cref="Text"/> as a path that begins with <c>$</c>.</summary>
     public string TextFromRoot => !IsLegacy ? Text : IsRoot ? "$" : Source[0] == '.' ? "$" + Text : "$." + Text;

@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Json;
 
@@ -42,7 +42,7 @@ internal static class RepeatedNames
         var members = new OrderedDictionary<string, JsonNode>(StringComparer.Ordinal);
         foreach (var member in reader.ChildrenOf(node))
         {
-            if (reader.Budget.Allocate(MemberBytes + (2L * member.Name.Length))) members[Encoding.Latin1.GetString(member.Name)] = member;
+            if (reader.Budget.Allocate(MemberBytes + (2L * member.Name.Length))) members[BoundedText.KeyOf(member.Name)] = member;
         }
 
         return members;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core;
 
@@ -13,6 +14,9 @@ namespace AkkaKv.Core;
 internal static class RosterCodec
 {
     private const byte Format = 1;
+
+    /// <summary>Far above the length of any address that a change of members accepts.</summary>
+    private const int AddressBytesMax = 64 * 1024;
 
     public static byte[] Encode(Roster roster)
     {
@@ -67,8 +71,14 @@ internal static class RosterCodec
     private static ImmutableArray<RosterMember> ReadMembers(BinaryReader reader) =>
     [
         .. Enumerable.Range(0, reader.ReadByte())
-            .Select(_ => new RosterMember(new ReplicaId(reader.ReadByte()), reader.ReadByte(), reader.ReadString())),
+            .Select(_ => new RosterMember(new ReplicaId(reader.ReadByte()), reader.ReadByte(), ReadAddress(reader))),
     ];
+
+    private static string ReadAddress(BinaryReader reader) =>
+        reader.Read7BitEncodedInt() is >= 0 and <= AddressBytesMax and var length && reader.ReadBytes(length) is var bytes
+        && bytes.Length == length
+            ? BoundedText.Utf8(bytes, AddressBytesMax)
+            : throw new FormatException("The address is cut off or too long.");
 
     private static bool IsWellFormed(Roster roster)
     {

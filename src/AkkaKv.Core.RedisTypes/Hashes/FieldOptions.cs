@@ -94,5 +94,5 @@ internal struct FieldOptions
         return hasTime && ++i == arguments.Count ? "ERR missing expire time" : error;
     }
 
-    private static string Unknown(ReadOnlySpan<byte> argument) => $"ERR unknown argument: {Errors.Quote(argument)}";
+    private static string Unknown(ReadOnlySpan<byte> argument) => $"ERR unknown argument: {BoundedText.Quote(argument)}";
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.RedisTypes.Strings;
@@ -49,7 +48,7 @@ internal sealed class LegacySpelling : ILegacySpelling
         // XCLAIM quotes the first argument that is neither an id nor an option.
         for (var i = first; i < arguments.Count && error?.EndsWith("?'", StringComparison.Ordinal) == true; i++)
         {
-            if (isNew(arguments[i]) && error.EndsWith($"'{Encoding.UTF8.GetString(arguments[i])}?'", StringComparison.Ordinal))
+            if (isNew(arguments[i]) && error.EndsWith(BoundedText.Unbounded(arguments[i], "'", "?'"), StringComparison.Ordinal))
                 return error.Remove(error.Length - 2, 1);
         }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -153,7 +152,8 @@ internal static class GroupLookup
         group = default;
         if (!x.TryLookupForWrite(x[2], out target, out stream)) return false;
         if (stream.Exists && StreamGroup.TryFind(stream.Metadata.Groups, x[3], out group)) return true;
-        x.Reply.Error(stream.Exists ? NoSuchGroup(x[3], x[2]) : NeedsStream);
+        if (stream.Exists) x.ReplyNoSuchGroup();
+        else x.Reply.Error(NeedsStream);
         return false;
     }
 
@@ -174,7 +174,7 @@ internal static class GroupLookup
         this ref Execution x, in StreamValue stream, int key, int name, out StreamGroup group, string errorSuffix = "")
     {
         if (StreamGroup.TryFind(stream.Metadata.Groups, x[name], out group)) return true;
-        x.Reply.Error($"NOGROUP No such key '{Text(x[key])}' or consumer group '{Text(x[name])}'{errorSuffix}");
+        BoundedText.WriteError(x.Reply, $"NOGROUP No such key '{KeyAt(x, key)}' or consumer group '", x[name], "'" + errorSuffix);
         return false;
     }
 
@@ -200,9 +200,9 @@ internal static class GroupLookup
         x.Event = null;
     }
 
-    public static string NoSuchGroup(ReadOnlySpan<byte> group, ReadOnlySpan<byte> key) =>
-        $"NOGROUP No such consumer group '{Text(group)}' for key name '{Text(key)}'";
+    /// <summary>Replies to a subcommand whose key has no such group.</summary>
+    public static void ReplyNoSuchGroup(this in Execution x) =>
+        BoundedText.WriteError(x.Reply, "NOGROUP No such consumer group '", x[3], $"' for key name '{KeyAt(x, 2)}'");
 
-    /// <summary>Decodes a name for an error. As in Redis, it is not truncated; the size of the request limits its length.</summary>
-    private static string Text(ReadOnlySpan<byte> name) => Encoding.UTF8.GetString(name);
+    private static string KeyAt(in Execution x, int index) => BoundedText.Utf8(x[index], Limits.KeyBytesMax);
 }

@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -124,7 +124,7 @@ internal sealed class XClaim() : ClaimOperation(
             }
             else
             {
-                Error = $"ERR Unrecognized XCLAIM option '{Encoding.UTF8.GetString(arguments[i])}'";
+                Error = LegacyErrors.UnknownClaimOption(arguments[i]);
             }
 
             return 1;

@@ -157,7 +157,7 @@ internal sealed class XInfoConsumers() : Operation(
         if (!x.TryFindStream(out var stream)) return;
         if (!StreamGroup.TryFind(stream.Metadata.Groups, x[3], out var group))
         {
-            x.Reply.Error(GroupLookup.NoSuchGroup(x[3], x[2]));
+            x.ReplyNoSuchGroup();
             return;
         }
 

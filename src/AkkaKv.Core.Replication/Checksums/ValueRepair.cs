@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Replication;
 
@@ -30,7 +31,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     public int Count => _byId.Count;
 
     /// <summary>The key of one damaged value, for a message; null if there is none.</summary>
-    public string? AnyKey => Count > 0 ? Operations.Errors.Quote(_byId.Values.First().Key) : null;
+    public string? AnyKey => Count > 0 ? BoundedText.Quote(_byId.Values.First().Key) : null;
 
     /// <summary>Both servers must be able to tell that the database is still the same table.</summary>
     public static bool RecordsReplacements(KeyValueState state, int database) =>
@@ -74,7 +75,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
             _queue.Enqueue((_lastId, 0));
         }
 
-        if (added.Count > 0) ready.Notices.Add(new Notice.ValuesDamaged(added.Count, Operations.Errors.Quote(added[^1].Key)));
+        if (added.Count > 0) ready.Notices.Add(new Notice.ValuesDamaged(added.Count, BoundedText.Quote(added[^1].Key)));
     }
 
     /// <summary>Requests the next batch, and returns its bytes.</summary>

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Resp;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
@@ -193,7 +192,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     private Suspension FailInSlotOf(byte[] key, string cause)
     {
         StuckSlot = HashSlot.Of(key);
-        return Fail($"{cause} '{Errors.Quote(key)}' in slot {StuckSlot}");
+        return Fail($"{cause} '{BoundedText.Quote(key)}' in slot {StuckSlot}");
     }
 
     /// <summary>Ends <see cref="Run"/>: no code is executed after the result has been yielded.</summary>

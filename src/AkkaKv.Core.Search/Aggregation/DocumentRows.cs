@@ -1,7 +1,7 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Aggregation;
 
@@ -34,7 +34,7 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
     /// <param name="key">Null if the rows are not read here, but come from the shards.</param>
     public void Add(byte[] name, ISortKey? key)
     {
-        if (FindField(name) is not null) run.Fail($"Property `{Errors.Quote(name)}` already exists in schema");
+        if (FindField(name) is not null) run.Fail($"Property `{BoundedText.Quote(name)}` already exists in schema");
         var column = Columns.Add(name);
         _sources[column] = _computed[column] = hit =>
             run.Budget.Visit(IndexReader.SeekCost) && key!.ValueOf(_reader!, hit.Id, new DocumentRecord(hit.Record.Span)) is { } value

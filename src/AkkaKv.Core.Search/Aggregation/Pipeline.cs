@@ -1,6 +1,5 @@
-using System.Text;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Aggregation;
 
@@ -36,13 +35,13 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
     public int? FindProperty(ReadOnlySpan<byte> name) =>
         Columns.Find(name) ?? (IsGrouped ? null : documents.TryAdd(name.ToArray(), mayLoad: false));
 
-    public byte[]? FindParameter(ReadOnlySpan<byte> name) => options.Parameters.GetValueOrDefault(Encoding.Latin1.GetString(name));
+    public byte[]? FindParameter(ReadOnlySpan<byte> name) => options.Parameters.GetValueOrDefault(BoundedText.KeyOf(name));
 
     /// <summary>Returns the column of a property that a step or a reducer names.</summary>
     public int ColumnOf(byte[] name)
     {
         var column = Columns.Find(name) ?? (IsGrouped ? null : documents.TryAdd(name, mayLoad: true));
-        if (column is null) run.Fail($"Property `{Errors.Quote(name)}` not loaded nor in {(IsGrouped ? "pipeline" : "schema")}");
+        if (column is null) run.Fail($"Property `{BoundedText.Quote(name)}` not loaded nor in {(IsGrouped ? "pipeline" : "schema")}");
         return column ?? 0;
     }
 
@@ -82,7 +81,7 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
         var output = new Columns(run);
         foreach (var name in keys.Concat(reducers.Select(static one => one.Name)))
         {
-            if (output.Find(name) is not null) run.Fail($"Property `{Errors.Quote(name)}` specified more than once");
+            if (output.Find(name) is not null) run.Fail($"Property `{BoundedText.Quote(name)}` specified more than once");
             output.Add(name);
         }
 

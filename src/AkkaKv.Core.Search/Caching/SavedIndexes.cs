@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.IO.Hashing;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -114,7 +114,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
             isWanted: () => index.Load == load && !state.Indexes.IsClosed);
         if (loaded is null) return null;
         (saved.Lineage, saved.CheckedAt) = (loaded.Content.Lineage, LogIndex.Zero);
-        report($"The search index '{Errors.Quote(listed.Name)}' starts from its saved file, with {load.Summary.Documents} documents");
+        report($"The search index '{BoundedText.Quote(listed.Name)}' starts from its saved file, with {load.Summary.Documents} documents");
         return loaded;
     }
 
@@ -124,7 +124,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         var (name, result) = (NameOf(listed), (T?)null);
         if (!TryFinish(() => result = files.Read(name, input => read(Open(input, listed.Index, isWanted)))) || result is not null)
             return result;
-        report($"The saved file of the search index '{Errors.Quote(listed.Name)}' is from another build or cluster, or is damaged. "
+        report($"The saved file of the search index '{BoundedText.Quote(listed.Name)}' is from another build or cluster, or is damaged. "
             + "It is deleted, and the index is built from the keys");
         Delete(name);
         return null;

@@ -17,7 +17,7 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
 
     public readonly int Left => _arguments.Count - _next;
 
-    private readonly string Keyword => Errors.Quote(_arguments[_keyword]).ToUpperInvariant();
+    private readonly string Keyword => BoundedText.Quote(_arguments[_keyword]).ToUpperInvariant();
 
     public bool TryTake(ReadOnlySpan<byte> keyword)
     {
@@ -45,7 +45,7 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
         where T : struct, Enum
     {
         if (TryTake<T>() is { } value) return value;
-        Reject($"expected one of {string.Join(", ", Keywords<T>.All.Select(static one => Encoding.ASCII.GetString(one.Name)))}");
+        Reject($"expected one of {string.Join(", ", Keywords<T>.All.Select(static one => BoundedText.Name(one.Name)))}");
         return default;
     }
 
@@ -87,10 +87,10 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
     public void RejectFeature() => Fail($"ERR {Keyword} is not supported");
 
     public void RejectNext() =>
-        Fail(Left == 0 ? Errors.Syntax : $"Unknown argument `{Errors.Quote(_arguments[_next])}` at position {_next}");
+        Fail(Left == 0 ? Errors.Syntax : $"Unknown argument `{BoundedText.Quote(_arguments[_next])}` at position {_next}");
 
     /// <summary>Fails because the next argument, which must exist, does not belong in a clause.</summary>
-    public void RejectNextIn(string clause) => Fail($"Unknown argument `{Errors.Quote(_arguments[_next])}` in {clause}");
+    public void RejectNextIn(string clause) => Fail($"Unknown argument `{BoundedText.Quote(_arguments[_next])}` in {clause}");
 
     /// <param name="error">Null for no failure.</param>
     public void Fail(string? error)

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
 
@@ -45,7 +45,7 @@ internal sealed class HighlightOptions(IndexDefinition definition)
         foreach (var name in reader.TryTake("FIELDS"u8) ? SchemaParser.ToList(reader.TakeList()) : [])
         {
             if (definition.FindField(name) is { } field) fields.Add(field);
-            else reader.Fail($"Property `{Errors.Quote(name)}` is not in schema");
+            else reader.Fail($"Property `{BoundedText.Quote(name)}` is not in schema");
         }
 
         return fields.Count == 0 ? definition.Fields : fields;

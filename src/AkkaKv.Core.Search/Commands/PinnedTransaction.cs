@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -104,7 +103,7 @@ internal sealed class PinnedTransaction : IPinnedRead
     private IndexSnapshot Open(IndexRead read, in OperationFrame command, KeyValueState state)
     {
         var name = command.Arguments[1];
-        var key = Encoding.Latin1.GetString(name);
+        var key = BoundedText.KeyOf(name);
         if (!_indexes.TryGetValue(key, out var index)) _indexes[key] = index = IndexSnapshot.Open(state, name);
         if (read.MustWaitFor(index)) AwaitedIndex = name.ToArray();
         return index;

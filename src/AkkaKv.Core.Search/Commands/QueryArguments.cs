@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
@@ -62,8 +61,8 @@ internal static class QueryArguments
         if (pairs.Count % 2 != 0) reader.Fail("Parameters must be specified in PARAM VALUE pairs");
         for (var i = 0; i + 1 < pairs.Count; i += 2)
         {
-            if (!options.Parameters.TryAdd(Encoding.Latin1.GetString(pairs[i]), pairs[i + 1].ToArray()))
-                reader.Fail($"Duplicate parameter `{Errors.Quote(pairs[i])}`");
+            if (!options.Parameters.TryAdd(BoundedText.KeyOf(pairs[i]), pairs[i + 1].ToArray()))
+                reader.Fail($"Duplicate parameter `{BoundedText.Quote(pairs[i])}`");
         }
     }
 }

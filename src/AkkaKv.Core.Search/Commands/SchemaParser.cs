@@ -54,7 +54,7 @@ internal static class SchemaParser
         while (reader.Left > 0 && budget.Visit(fields.Count))
         {
             var field = ReadField(ref reader, fields.Count, definition.KeyType, budget, features);
-            if (definition.FindField(field.Name) is not null) reader.Fail($"Duplicate field in schema - {Errors.Quote(field.Name)}");
+            if (definition.FindField(field.Name) is not null) reader.Fail($"Duplicate field in schema - {BoundedText.Quote(field.Name)}");
             if (fields.Count == IndexDefinition.FieldsMax) reader.Fail($"Schema is limited to {IndexDefinition.FieldsMax} fields");
             fields.Add(field);
         }
@@ -69,7 +69,7 @@ internal static class SchemaParser
         var name = reader.Take();
         foreach (var language in Languages)
             if (Ascii.EqualsIgnoreCase(name, language)) return language;
-        reader.Reject($"the language '{Errors.Quote(name)}' is not supported");
+        reader.Reject($"the language '{BoundedText.Quote(name)}' is not supported");
         return "";
     }
 
@@ -118,7 +118,7 @@ internal static class SchemaParser
         var name = reader.TryTake("AS"u8) ? reader.Take().ToArray() : path.Text;
         if (reader.TryTake("GEOSHAPE"u8)) reader.RejectFeature();
         var kind = reader.TryTake<FieldKind>();
-        if (kind is null) reader.Fail($"Invalid field type for field `{Errors.Quote(name)}`");
+        if (kind is null) reader.Fail($"Invalid field type for field `{BoundedText.Quote(name)}`");
         var field = new IndexField(ordinal, path, name, kind ?? FieldKind.Text)
         {
             Separator = (byte)(kind == FieldKind.Tag && keyType == ItemType.Hash ? ',' : 0),
@@ -152,14 +152,14 @@ internal static class SchemaParser
         if (field.Kind == FieldKind.Tag && reader.TryTake("SEPARATOR"u8))
         {
             var separator = reader.Take();
-            if (separator.Length != 1) reader.Fail($"Tag separator must be a single character. Got `{Errors.Quote(separator)}`");
+            if (separator.Length != 1) reader.Fail($"Tag separator must be a single character. Got `{BoundedText.Quote(separator)}`");
             return field with { Separator = separator.IsEmpty ? default : separator[0] };
         }
 
         if (field.Kind != FieldKind.Text) return null;
         if (reader.TryTake("WEIGHT"u8)) return field with { Weight = reader.TakeNumber(0, FactorMax) };
         if (!reader.TryTake("PHONETIC"u8)) return null;
-        var matcher = Errors.Quote(reader.Take());
+        var matcher = BoundedText.Quote(reader.Take());
         if (!PhoneticMatchers.Contains(matcher)) reader.Reject($"expected one of {string.Join(", ", PhoneticMatchers)}");
         return field with { Phonetic = matcher };
     }

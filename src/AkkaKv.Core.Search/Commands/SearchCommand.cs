@@ -30,7 +30,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     /// <summary>Adds Redis 8's words for an unknown index to those of Redis 7, because programs look for either.</summary>
     protected static string WithNoSuchIndex(string error, ReadOnlySpan<byte> name, Features features) =>
-        features.HasCorrectedQueries ? $"{error} {Errors.Quote(name)}: no such index" : error;
+        features.HasCorrectedQueries ? $"{error} {BoundedText.Quote(name)}: no such index" : error;
 
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
@@ -93,10 +93,10 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     /// <summary>Returns the error for an index that is being built.</summary>
     /// <param name="code">The error's prefix. Not LOADING inside a script: clients would repeat the script, and with it its writes.</param>
     public static string BuildingError(ReadOnlySpan<byte> name, string code = "ERR") =>
-        $"{code} the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
+        $"{code} the index '{BoundedText.Quote(name)}' is being built; FT.INFO shows the progress";
 
     public static string MemoryError(ReadOnlySpan<byte> name) =>
-        $"OOM the index '{Errors.Quote(name)}' does not fit into memory; raise the limit, or remove data or indexes";
+        $"OOM the index '{BoundedText.Quote(name)}' does not fit into memory; raise the limit, or remove data or indexes";
 
     /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
     public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
@@ -138,13 +138,13 @@ internal abstract class IndexRead(int code, string line, string summary, Command
         }
         catch (IndexVersionReleasedException)
         {
-            return $"OOM the query of the index '{Errors.Quote(x[1])}' was ended, because the server has no memory left for the old "
+            return $"OOM the query of the index '{BoundedText.Quote(x[1])}' was ended, because the server has no memory left for the old "
                 + "versions of the data that changed while it ran; try again, or use a faster query";
         }
     }
 
     /// <summary>Returns the error for an unknown index. Its text differs between Redis's commands, and clients match it.</summary>
-    protected virtual string UnknownError(ReadOnlySpan<byte> name, Features features) => $"{Errors.Quote(name)}: no such index";
+    protected virtual string UnknownError(ReadOnlySpan<byte> name, Features features) => $"{BoundedText.Quote(name)}: no such index";
 
     /// <summary>Reads an index that exists, but may not have all documents yet.</summary>
     protected abstract string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget);

@@ -59,7 +59,8 @@ internal sealed class SearchOptions(IndexDefinition definition, QueryContext con
     {
         var text = reader.Take();
         var isExclusive = text.StartsWith((byte)'(');
-        if (!FloatText.TryParse(text[(isExclusive ? 1 : 0)..], out var value)) reader.Reject($"'{Errors.Quote(text)}' is not a number");
+        if (!FloatText.TryParse(text[(isExclusive ? 1 : 0)..], out var value))
+            reader.Reject($"'{BoundedText.Quote(text)}' is not a number");
         return new Bound(value, isExclusive);
     }
 

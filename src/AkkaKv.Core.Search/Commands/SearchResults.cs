@@ -1,8 +1,8 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
 
@@ -31,12 +31,12 @@ internal sealed class SearchResults
         var definition = reader.Definition;
         if (!reader.Budget.Visit((long)query.Distances.Count * (definition.Fields.Count + (options.Returned?.Count ?? 0)))) return;
         if (query.Distances.FirstOrDefault(one => definition.FindField(one.Name) is not null) is { } conflict)
-            Error = $"Property `{Errors.Quote(conflict.Name)}` already exists in schema";
+            Error = $"Property `{BoundedText.Quote(conflict.Name)}` already exists in schema";
         if (options.SortBy is { } name)
         {
             _sortField = definition.FindField(name) is { Kind: not FieldKind.Vector } field ? field : null;
             SortKey = _sortField is null ? query.DistancesNamed(name) : new FieldSortKey(_sortField);
-            if (SortKey is null) Error = $"Property `{Errors.Quote(name)}` not loaded nor in schema";
+            if (SortKey is null) Error = $"Property `{BoundedText.Quote(name)}` not loaded nor in schema";
         }
 
         _columns = SearchColumn.Resolve(reader, query, options, _sortField);

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Commands;
@@ -39,6 +38,6 @@ internal sealed class WarningsReply(IndexDefinition definition, Features feature
         if (definition.Options.HasFlag(IndexOptions.SkipInitialScan))
             yield return "SKIPINITIALSCAN has no effect: existing keys are indexed too";
         foreach (var option in Keywords<IndexOptions>.NamesIn(definition.Options & Omissions))
-            yield return $"{Encoding.ASCII.GetString(option)} has no effect: it saves no memory, and disables nothing";
+            yield return $"{BoundedText.Name(option)} has no effect: it saves no memory, and disables nothing";
     }
 }

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -55,7 +57,7 @@ internal ref struct DefinitionCodec
             Prefixes = codec.TakeList(),
             FilterText = codec.TakeNumber(1) == 0 ? null : codec.TakeBytes(),
             Options = (IndexOptions)codec.TakeNumber(((int)IndexOptions.SkipInitialScan * 2) - 1),
-            Language = Encoding.ASCII.GetString(codec.TakeBytes()),
+            Language = BoundedText.Ascii(codec.TakeBytes(), SchemaParser.BytesMax),
             Score = codec.TakeDouble(),
             LanguageField = codec.TakeOptionalPath(keyType),
             ScoreField = codec.TakeOptionalPath(keyType),
@@ -118,7 +120,7 @@ internal ref struct DefinitionCodec
             {
                 Options = (FieldOptions)TakeNumber(((int)FieldOptions.IndexMissing * 2) - 1),
                 Weight = TakeDouble(),
-                Phonetic = Encoding.ASCII.GetString(TakeBytes()),
+                Phonetic = BoundedText.Ascii(TakeBytes(), SchemaParser.BytesMax),
                 Separator = (byte)TakeNumber(byte.MaxValue),
             };
             fields.Add(field.Kind == FieldKind.Vector ? field with { Vector = TakeVectorFormat() } : field);

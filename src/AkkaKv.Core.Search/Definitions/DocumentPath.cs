@@ -1,6 +1,7 @@
 using AkkaKv.Core.Json;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -44,6 +45,6 @@ internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
         JsonPath? json = null;
         var error = keyType == ItemType.Json ? JsonPathParser.Parse(text, budget, out json) : null;
         path = new DocumentPath(text.ToArray(), json);
-        return error is null ? null : $"ERR Invalid JSONPath '{Errors.Quote(text)}': {error["ERR ".Length..]}";
+        return error is null ? null : $"ERR Invalid JSONPath '{BoundedText.Quote(text)}': {error["ERR ".Length..]}";
     }
 }

@@ -53,7 +53,7 @@ internal static class ProfileReport
     private static void WriteMember(ReplyWriter reply, ReadOnlySpan<byte> name, Value value)
     {
         reply.Bulk(name);
-        if (Encoding.Latin1.GetString(name) is Matches or Estimate or Rows) reply.Integer((long)value.Number);
+        if (BoundedText.Name(name) is Matches or Estimate or Rows) reply.Integer((long)value.Number);
         else Write(reply, value);
     }
 }

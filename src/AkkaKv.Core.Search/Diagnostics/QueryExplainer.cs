@@ -1,6 +1,6 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Expressions;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -22,7 +22,7 @@ internal sealed class QueryExplainer(IndexDefinition definition, WorkBudget budg
     public List<string> Lines { get; } = [];
 
     public static string TextOf(ReadOnlySpan<byte> bytes) =>
-        bytes.Length <= TextBytesMax ? Encoding.Latin1.GetString(bytes) : TextOf(bytes[..TextBytesMax]) + "...";
+        BoundedText.Latin1(bytes, TextBytesMax) + (bytes.Length > TextBytesMax ? "..." : "");
 
     public static string TextOf(TermPattern pattern) => (pattern.Kind, TextOf(pattern.Text)) switch
     {

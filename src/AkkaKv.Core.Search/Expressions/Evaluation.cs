@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Expressions;
 
@@ -24,7 +25,7 @@ internal class Evaluation(WorkBudget budget)
     /// <summary>Fails because a string or a list is not a number.</summary>
     public Value FailToConvert(in Value value)
     {
-        var shown = value.Kind == ValueKind.Text ? $"'{Errors.Quote(value.Text)}'" : "a list";
+        var shown = value.Kind == ValueKind.Text ? $"'{BoundedText.Quote(value.Text)}'" : "a list";
         return Fail($"Could not convert {shown} to a number");
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.Expressions;
 
@@ -113,12 +114,12 @@ internal ref struct ExpressionParser
         {
             return _scope.FindParameter(name) is { } value
                 ? new Constant(Value.Of(value))
-                : Fail(start, $"No such parameter `{Errors.Quote(name)}`", "pass it in PARAMS");
+                : Fail(start, $"No such parameter `{BoundedText.Quote(name)}`", "pass it in PARAMS");
         }
 
         return _scope.FindProperty(name) is { } column
             ? new Property(column)
-            : Fail(start, $"Property `{Errors.Quote(name)}` not loaded nor in pipeline", _scope.PropertyAdvice);
+            : Fail(start, $"Property `{BoundedText.Quote(name)}` not loaded nor in pipeline", _scope.PropertyAdvice);
     }
 
     private Constant ReadString(int start)
@@ -144,7 +145,7 @@ internal ref struct ExpressionParser
 
         return FloatText.TryParseDecimal(_text[start.._at], out var number)
             ? new Constant(Value.Of(number))
-            : Fail(start, "Syntax error", $"'{Errors.Quote(_text[start.._at])}' is not a number");
+            : Fail(start, "Syntax error", $"'{BoundedText.Quote(_text[start.._at])}' is not a number");
     }
 
     private Expression ReadWord(int start, int depth)
@@ -155,14 +156,14 @@ internal ref struct ExpressionParser
         if (Ascii.EqualsIgnoreCase(name, "inf"u8)) return new Constant(Value.Of(double.PositiveInfinity));
         return Ascii.EqualsIgnoreCase(name, "null"u8)
             ? new Constant(Value.Null)
-            : Fail(start, $"Unknown symbol '{Errors.Quote(name)}'", "a property begins with @, and a string needs quotes");
+            : Fail(start, $"Unknown symbol '{BoundedText.Quote(name)}'", "a property begins with @, and a string needs quotes");
     }
 
     private Expression ReadCall(int start, byte[] name, int depth)
     {
         var (function, arguments) = (Function.Find(name, _scope.HasConversions), new List<Expression>());
         if (function is null && !Ascii.EqualsIgnoreCase(name, "case"u8))
-            return Fail(start, $"Unknown function name '{Errors.Quote(name)}'", "there is no such function");
+            return Fail(start, $"Unknown function name '{BoundedText.Quote(name)}'", "there is no such function");
         while (!TryTake(')'))
         {
             if (arguments.Count > 0 && !TryTake(',')) return Expected("',' or ')'");
@@ -173,7 +174,7 @@ internal ref struct ExpressionParser
         if (arguments.Count >= min && arguments.Count <= max)
             return function is null ? new Choice(arguments[0], arguments[1], arguments[2]) : new Call(function, [.. arguments]);
         var expected = min == max ? $"{min}" : arguments.Count < min ? $"at least {min}" : $"at most {max}";
-        return Fail(start, $"Invalid arguments for function '{Errors.Quote(name)}'", $"expected {expected}, got {arguments.Count}");
+        return Fail(start, $"Invalid arguments for function '{BoundedText.Quote(name)}'", $"expected {expected}, got {arguments.Count}");
     }
 
     /// <summary>A backslash makes any character part of a name.</summary>

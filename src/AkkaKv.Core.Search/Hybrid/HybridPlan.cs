@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Search.Expressions;
@@ -88,7 +87,7 @@ internal sealed class HybridPlan
         var isOfDocument = _definition.FindField(name) is not null || name.AsSpan().SequenceEqual(DocumentProperties.KeyName);
         var isLoaded = isOfDocument && Documents.Columns.Find(name) is not null;
         if (isLoaded || !_scoreColumns.TryAdd(Documents.Columns.Add(name), select))
-            _run.Fail($"Could not create score alias, name already exists in query: `{Errors.Quote(name)}`");
+            _run.Fail($"Could not create score alias, name already exists in query: `{BoundedText.Quote(name)}`");
     }
 
     private Value[] WithScores(Value[] row, HybridScores scores)

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Resp;
@@ -54,9 +53,9 @@ internal sealed class VectorClause
     public string? Resolve(IndexDefinition definition, QueryOptions options, WorkBudget budget, out VectorDistances? distances)
     {
         distances = null;
-        if (definition.FindField(_field) is not { } field) return $"Unknown field `{Errors.Quote(_field)}`";
-        if (field.Vector is not { } format) return $"Expected a VECTOR field `{Errors.Quote(_field)}`";
-        if (FindBlob(options) is not { } blob) return $"No such parameter `{Errors.Quote(_vector.AsSpan(1))}`: pass it with PARAMS";
+        if (definition.FindField(_field) is not { } field) return $"Unknown field `{BoundedText.Quote(_field)}`";
+        if (field.Vector is not { } format) return $"Expected a VECTOR field `{BoundedText.Quote(_field)}`";
+        if (FindBlob(options) is not { } blob) return $"No such parameter `{BoundedText.Quote(_vector.AsSpan(1))}`: pass it with PARAMS";
         if (VectorSyntax.Convert(blob, format, budget, out var vector) is { } problem) return $"{VectorSyntax.InvalidVector}: {problem}";
         if (budget.IsExhausted) return null;
 
@@ -77,7 +76,7 @@ internal sealed class VectorClause
     private byte[]? FindBlob(QueryOptions options)
     {
         if (_vector.AsSpan() is not [(byte)'$', .. var name]) return _vector;
-        if (options.Parameters.TryGetValue(Encoding.Latin1.GetString(name), out var blob)) return blob;
+        if (options.Parameters.TryGetValue(BoundedText.KeyOf(name), out var blob)) return blob;
         return name.ContainsAnyExceptInRange((byte)' ', (byte)'~') ? _vector : null;
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -96,7 +97,7 @@ internal static class Attributes
         if (reader.Features.HasCorrectedQueries && allowed.Contains(DistanceName)) allowed = [.. allowed, .. OfVamana];
         foreach (var name in allowed)
             if (Ascii.EqualsIgnoreCase(word, name)) return name;
-        reader.FailAt(start, $"Invalid attribute {Errors.Quote(word)}", $"expected one of {string.Join(", ", allowed)}");
+        reader.FailAt(start, $"Invalid attribute {BoundedText.Quote(word)}", $"expected one of {string.Join(", ", allowed)}");
         return "";
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -91,7 +92,7 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, T
 
     public void Expect(ReadOnlySpan<byte> token)
     {
-        if (!TryTake(token)) Fail($"expected '{Errors.Quote(token)}'");
+        if (!TryTake(token)) Fail($"expected '{BoundedText.Quote(token)}'");
     }
 
     /// <summary>Takes a word in any letter case.</summary>
@@ -118,14 +119,14 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, T
         if (!TryTakeAdjacent("$"u8)) Fail("expected a parameter, such as $name");
         var name = TakeWord("the name of a parameter");
         if (FindParameter(name) is { } value) return value;
-        FailAt(start, $"No such parameter `{Errors.Quote(name)}`", "pass it with PARAMS");
+        FailAt(start, $"No such parameter `{BoundedText.Quote(name)}`", "pass it with PARAMS");
         return [];
     }
 
     /// <summary>Returns the value of a parameter, and charges for its use; null if there is no such parameter.</summary>
     public readonly byte[]? FindParameter(scoped ReadOnlySpan<byte> name)
     {
-        if (!options.Parameters.TryGetValue(System.Text.Encoding.Latin1.GetString(name), out var value)) return null;
+        if (!options.Parameters.TryGetValue(BoundedText.KeyOf(name), out var value)) return null;
         return budget.Visit(value.Length) && budget.Allocate(2L * value.Length) ? value : [];
     }
 
@@ -171,7 +172,7 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, T
         const int NearBytesMax = 24;
 
         var near = _text[offset..][..Math.Min(_text.Length - offset, NearBytesMax)];
-        Error ??= $"{kind} at offset {offset} near {(near.IsEmpty ? "the end" : Errors.Quote(near))}: {problem}";
+        Error ??= $"{kind} at offset {offset} near {(near.IsEmpty ? "the end" : BoundedText.Quote(near))}: {problem}";
         At = _text.Length;
     }
 

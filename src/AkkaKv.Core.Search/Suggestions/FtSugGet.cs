@@ -91,7 +91,7 @@ internal sealed class FtSugGet() : SuggestionOperation(
                 continue;
             }
 
-            if (!reader.TryTake("MAX"u8)) return $"Unrecognized argument: {Errors.Quote(reader.Take())}";
+            if (!reader.TryTake("MAX"u8)) return $"Unrecognized argument: {BoundedText.Quote(reader.Take())}";
             if (reader.Left == 0) return $"MAX: {MissingArgument}";
             if (!FloatText.TryParseDecimal(reader.Take(), out var count)) return "MAX: Could not convert argument to expected type";
             if (count is < 1 or > uint.MaxValue) return "MAX: Value is outside acceptable bounds";

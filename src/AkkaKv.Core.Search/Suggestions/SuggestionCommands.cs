@@ -64,7 +64,7 @@ internal sealed class FtSugAdd() : SuggestionOperation(
         while (reader.Left > 0)
         {
             if (reader.TryTake("INCR"u8)) increments = true;
-            else if (!reader.TryTake("PAYLOAD"u8)) return $"Unknown argument `{Errors.Quote(reader.Take())}`";
+            else if (!reader.TryTake("PAYLOAD"u8)) return $"Unknown argument `{BoundedText.Quote(reader.Take())}`";
             else if (reader.Left == 0) return $"Invalid payload: {MissingArgument}";
             else payload = reader.Take();
         }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using System.Text.Unicode;
+using AkkaKv.Resp;
 using Lucene.Net.Analysis.El;
 using Lucene.Net.Tartarus.Snowball;
 using Lucene.Net.Tartarus.Snowball.Ext;
@@ -92,7 +93,7 @@ internal static class LuceneStemmers
         {
             // Some stemmers shorten a doubled digit like a doubled consonant, so that 100 would find 10.
             if (term.Length is 0 or > WordBytesMax || char.IsAsciiDigit((char)term[^1]) || !Utf8.IsValid(term)) return term;
-            var fits = Encoding.UTF8.TryGetBytes(StemOf(Encoding.UTF8.GetString(term)), buffer, out var length);
+            var fits = Encoding.UTF8.TryGetBytes(StemOf(BoundedText.Utf8(term, WordBytesMax)), buffer, out var length);
             return fits && length > 0 ? buffer[..length] : term;
         }
 

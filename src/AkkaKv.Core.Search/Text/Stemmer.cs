@@ -1,4 +1,4 @@
-using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -24,7 +24,7 @@ internal abstract class Stemmer
 
     /// <summary>The same for the value of a document's LANGUAGE_FIELD.</summary>
     public static Stemmer? Of(ReadOnlySpan<byte> language, TextRules rules) =>
-        language.Length > NameBytesMax ? null : Of(Encoding.ASCII.GetString(language).ToLowerInvariant(), rules);
+        language.Length > NameBytesMax ? null : Of(BoundedText.Ascii(language, NameBytesMax).ToLowerInvariant(), rules);
 
     /// <param name="buffer">Room for <see cref="BufferBytes"/> bytes.</param>
     public abstract ReadOnlySpan<byte> StemOf(ReadOnlySpan<byte> term, Span<byte> buffer);

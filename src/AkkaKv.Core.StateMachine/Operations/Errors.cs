@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -19,15 +18,12 @@ internal static class Errors
     internal const string NotFinite = "ERR increment would produce NaN or Infinity";
     internal const string NoSuchKey = "ERR no such key";
 
-    /// <summary>Returns the first 128 bytes of an argument, for quoting in an error.</summary>
-    public static string Quote(ReadOnlySpan<byte> argument) => Encoding.UTF8.GetString(argument[..Math.Min(argument.Length, 128)]);
-
     /// <summary>Returns the error for an unknown subcommand, or for a known one with the wrong number of arguments.</summary>
     /// <param name="command">The command's name in lower case.</param>
     /// <param name="subcommands">The known subcommands in upper case.</param>
     public static string UnknownSubcommand(RequestArguments arguments, string command, params ReadOnlySpan<string> subcommands)
     {
-        var name = Quote(arguments[1]);
+        var name = BoundedText.Quote(arguments[1]);
         foreach (var subcommand in subcommands)
         {
             if (subcommand.Equals(name, StringComparison.OrdinalIgnoreCase))
@@ -40,7 +36,7 @@ internal static class Errors
     /// <summary>Returns the error for invalid arguments of a subcommand.</summary>
     /// <param name="command">The command's name in upper case.</param>
     public static string SubcommandSyntax(RequestArguments arguments, string command) =>
-        $"ERR unknown subcommand or wrong number of arguments for '{Encoding.UTF8.GetString(arguments[1])}'. Try {command} HELP.";
+        $"ERR unknown subcommand or wrong number of arguments for '{BoundedText.Quote(arguments[1])}'. Try {command} HELP.";
 
     /// <param name="what">The kind of argument: key, value or channel.</param>
     public static string TooLong(string what, int bytesMax) => $"ERR {what} is longer than the {bytesMax} bytes allowed";

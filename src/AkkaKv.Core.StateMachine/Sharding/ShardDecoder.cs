@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
@@ -117,7 +116,7 @@ internal sealed class ShardDecoder(byte[] bytes)
         return host;
     }
 
-    private string Text() => Encoding.UTF8.GetString(Bytes(Int(int.MaxValue)));
+    private string Text() => BoundedText.Utf8(Bytes(Int(int.MaxValue)), SlotSet.TextBytesMax);
 
     private ClusterId Id() => Bytes(16) is { IsEmpty: false } id ? new(new Guid(id, bigEndian: true)) : default;
 

@@ -8,6 +8,9 @@ namespace AkkaKv.Core.Sharding;
 /// <summary>An immutable set of hash slots. It enumerates them in ascending order.</summary>
 internal sealed class SlotSet : IReadOnlyCollection<int>, IEquatable<SlotSet>
 {
+    /// <summary>The longest text of a set that a command may contain. No set needs more than a tenth of it.</summary>
+    public const int TextBytesMax = 1024 * 1024;
+
     private const int Words = HashSlot.Count / 64;
 
     private readonly ulong[] _bits;
@@ -72,6 +75,10 @@ internal sealed class SlotSet : IReadOnlyCollection<int>, IEquatable<SlotSet>
             int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out slot) && slot < HashSlot.Count;
     }
 
+    /// <summary>Like <see cref="Parse(string)"/>, for ASCII of at most <see cref="TextBytesMax"/> bytes.</summary>
+    public static SlotSet? Parse(ReadOnlySpan<byte> text) =>
+        text.Length > TextBytesMax ? null : Parse(BoundedText.Ascii(text, TextBytesMax));
+
     public bool Contains(int slot) => (_bits[slot >> 6] & (1UL << slot)) != 0;
 
     public SlotSet Union(SlotSet other) => Combine(other, static (left, right) => left | right);
@@ -93,7 +100,7 @@ internal sealed class SlotSet : IReadOnlyCollection<int>, IEquatable<SlotSet>
 
     public override int GetHashCode() => Count;
 
-    /// <summary>Returns the format that <see cref="Parse"/> reads. Logs and snapshots store it.</summary>
+    /// <summary>Returns the format that <see cref="Parse(string)"/> reads. Logs and snapshots store it.</summary>
     public override string ToString() => string.Join(',', Ranges.Select(static range => range.First == range.Last
         ? range.First.ToString(CultureInfo.InvariantCulture)
         : string.Create(CultureInfo.InvariantCulture, $"{range.First}-{range.Last}")));

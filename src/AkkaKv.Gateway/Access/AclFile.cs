@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Access;

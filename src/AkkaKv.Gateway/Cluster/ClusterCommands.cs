@@ -86,7 +86,7 @@ internal static class ClusterCommands
 
     private static void Run(CommandContext context, RequestArguments arguments)
     {
-        var name = ArgumentText.Decode(arguments[1]).ToUpperInvariant();
+        var name = BoundedText.Name(arguments[1]).ToUpperInvariant();
         if (!context.Gateway.Topology.IsClusterMode && name == "INFO")
             context.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");
         else if (!context.Gateway.Topology.IsClusterMode)
@@ -116,7 +116,7 @@ internal static class ClusterCommands
 
     private static void Replicas(CommandContext context, RequestArguments arguments, ClusterTopology topology)
     {
-        var id = ArgumentText.Decode(arguments[2]);
+        var id = BoundedText.Name(arguments[2]);
         var primary = topology.Nodes.FirstOrDefault(node => node.Id == id);
         if (primary is not { IsPrimary: true })
         {

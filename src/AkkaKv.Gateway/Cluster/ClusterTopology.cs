@@ -4,6 +4,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Cluster;
 
@@ -51,7 +52,7 @@ internal sealed record ClusterTopology(ImmutableArray<ClusterShard> Shards, Clus
 
     public static string ShardIdOf(ClusterId cluster) => Hash(cluster.ToString());
 
-    private static string Hash(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(name)), 0, IdBytes);
+    private static string Hash(string name) => BoundedText.Hex(SHA256.HashData(Encoding.ASCII.GetBytes(name)).AsSpan(0, IdBytes));
 }
 
 /// <summary>A shard of a <see cref="ClusterTopology"/>.</summary>

@@ -53,10 +53,10 @@ internal static class ClientCommands
     {
         if (name.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return "ERR Client names cannot contain spaces, newlines or special characters.";
-        if (name.Length > ArgumentText.TextBytesMax)
+        if (name.Length > BoundedText.NameBytesMax)
             return TooLong; // Bounds the memory per client and the size of CLIENT LIST.
 
-        context.Client.Name = ArgumentText.Decode(name);
+        context.Client.Name = BoundedText.Name(name);
         return null;
     }
 
@@ -74,15 +74,15 @@ internal static class ClientCommands
     private static string? SetInfo(ClientState client, ReadOnlySpan<byte> attribute, ReadOnlySpan<byte> value)
     {
         if (value.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
-            return $"ERR {ArgumentText.Decode(attribute)} cannot contain spaces, newlines or special characters.";
-        if (value.Length > ArgumentText.TextBytesMax)
+            return $"ERR {BoundedText.Name(attribute)} cannot contain spaces, newlines or special characters.";
+        if (value.Length > BoundedText.NameBytesMax)
             return TooLong;
         if (Ascii.EqualsIgnoreCase(attribute, "LIB-NAME"u8))
-            client.LibraryName = ArgumentText.Decode(value);
+            client.LibraryName = BoundedText.Name(value);
         else if (Ascii.EqualsIgnoreCase(attribute, "LIB-VER"u8))
-            client.LibraryVersion = ArgumentText.Decode(value);
+            client.LibraryVersion = BoundedText.Name(value);
         else
-            return $"ERR Unrecognized option '{ArgumentText.Decode(attribute)}'";
+            return $"ERR Unrecognized option '{BoundedText.Name(attribute)}'";
         return null;
     }
 
@@ -112,7 +112,7 @@ internal static class ClientCommands
     {
         if (arguments.Count == 3)
         {
-            var address = ArgumentText.Decode(arguments[2]);
+            var address = BoundedText.Name(arguments[2]);
             context.ReplyOkOrError(End(context, other => other.Address == address) > 0 ? null : "ERR No such client");
         }
         else if (ClientFilter.Read(context, arguments, out var filter) is { } error)

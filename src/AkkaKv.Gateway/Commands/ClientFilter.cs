@@ -26,7 +26,7 @@ internal sealed class ClientFilter
         var skipsSelf = isKill;
         for (var i = 2; i < arguments.Count; i++)
         {
-            var keyword = ArgumentText.Decode(arguments[i]).ToUpperInvariant();
+            var keyword = BoundedText.Name(arguments[i]).ToUpperInvariant();
             var isNegated = keyword.StartsWith(Negation, StringComparison.Ordinal);
             var name = isNegated ? keyword[Negation.Length..] : keyword;
             if (i + 1 == arguments.Count || filter._filters.Count == FiltersMax)
@@ -77,7 +77,7 @@ internal sealed class ClientFilter
 
     private static string? Find(CommandContext context, string name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
     {
-        var text = ArgumentText.Decode(value);
+        var text = BoundedText.Name(value);
         if (name == "TYPE")
             return FindType(text, out matches);
         var isNumber = RespNumber.TryParse(value, out var number);

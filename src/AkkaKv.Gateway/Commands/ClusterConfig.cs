@@ -27,8 +27,8 @@ internal static class ClusterConfig
         var values = new OrderedDictionary<string, string>(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i += 2)
         {
-            var name = ArgumentText.Decode(arguments[i]).ToLowerInvariant();
-            var text = ArgumentText.Decode(arguments[i + 1]);
+            var name = BoundedText.Name(arguments[i]).ToLowerInvariant();
+            var text = BoundedText.Name(arguments[i + 1]);
             if (ClusterSetting.Find(name) is not { } setting || !names.Add(name) || Validate(view, setting, text) is not null) return null;
             values[setting.Name] = setting.Format(setting.Parse(text)!.Value);
         }

@@ -53,14 +53,14 @@ internal static class CommandCommand
     private static void List(ReplyWriter replies, RequestArguments arguments)
     {
         var isFiltered = arguments.Count == 5 && arguments.Is(2, "FILTERBY"u8);
-        var filter = isFiltered ? ArgumentText.Decode(arguments[3]).ToUpperInvariant() : "";
+        var filter = isFiltered ? BoundedText.Name(arguments[3]).ToUpperInvariant() : "";
         if (arguments.Count > 2 && filter is not ("PATTERN" or "MODULE" or "ACLCAT"))
         {
             replies.Error(Errors.Syntax);
             return;
         }
 
-        var operand = isFiltered ? ArgumentText.Decode(arguments[4]) : "";
+        var operand = isFiltered ? BoundedText.Name(arguments[4]) : "";
         var category = filter == "ACLCAT" ? AccessCommands.CategoryNames.GetValueOrDefault(operand) : Categories.All;
         var names = new List<string>();
         foreach (var entry in CommandCatalog.All)

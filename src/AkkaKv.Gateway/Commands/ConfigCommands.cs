@@ -37,7 +37,7 @@ internal static class ConfigCommands
     {
         var patterns = new List<byte[]>();
         for (var i = 2; i < arguments.Count; i++)
-            patterns.Add(Encoding.UTF8.GetBytes(ArgumentText.Decode(arguments[i]).ToLowerInvariant()));
+            patterns.Add(Encoding.UTF8.GetBytes(BoundedText.Name(arguments[i]).ToLowerInvariant()));
         var found = Array.FindAll(ConfigParameter.All, parameter =>
             patterns.Exists(pattern => Glob.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name))));
         context.Replies.Map(found.Length);
@@ -54,8 +54,8 @@ internal static class ConfigCommands
         string? clusterChange = null;
         for (var i = 2; i < arguments.Count; i += 2)
         {
-            var name = ArgumentText.Decode(arguments[i]).ToLowerInvariant();
-            var value = ArgumentText.Decode(arguments[i + 1]);
+            var name = BoundedText.Name(arguments[i]).ToLowerInvariant();
+            var value = BoundedText.Name(arguments[i + 1]);
             if (Array.Find(ConfigParameter.All, parameter => parameter.Name == name) is not { } parameter)
                 return $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'";
             if (parameter.Setting is { } setting && ClusterConfig.IsChange(gateway.View, setting, value))

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
@@ -122,7 +121,7 @@ internal static class ConnectionCommands
             }
             else
             {
-                return $"ERR Syntax error in HELLO option '{ArgumentText.Decode(arguments[i])}'";
+                return $"ERR Syntax error in HELLO option '{BoundedText.Name(arguments[i])}'";
             }
         }
 
@@ -152,7 +151,7 @@ internal static class ConnectionCommands
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
     private static string? Authenticate(CommandContext context, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
-        var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, ArgumentText.TextBytesMax)]);
+        var name = BoundedText.Latin1(user, BoundedText.NameBytesMax);
         var known = context.Gateway.UsersMonitor.Users.Find(name);
         if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {

@@ -104,5 +104,5 @@ internal static class ServerCommands
         context.Replies.Integer(context.View.UnixMicroseconds / 1_000_000);
 
     private static string UnknownNoSentinel(RequestArguments arguments) =>
-        $"ERR unknown command 'SENTINEL', with args beginning with: '{ArgumentText.Decode(arguments[1])}' ";
+        $"ERR unknown command 'SENTINEL', with args beginning with: '{BoundedText.Name(arguments[1])}' ";
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Resp;
 
@@ -27,7 +25,7 @@ internal static class MemberChangeSyntax
     {
         var (count, rest) = Math.DivRem(arguments.Count - FirstMember, ArgumentsPerMember);
         var isVersion = RespNumber.TryParse(arguments[2], out var version) && version >= 0;
-        problem = !isVersion ? $"invalid roster version '{Errors.Quote(arguments[2])}'"
+        problem = !isVersion ? $"invalid roster version '{BoundedText.Quote(arguments[2])}'"
             : rest != 0 ? "each server needs an id, a role and an address"
             : count > MembershipChange.MembersMax ? $"a cluster has at most {MembershipChange.MembersMax} servers, but {count} are listed"
             : null;
@@ -36,13 +34,13 @@ internal static class MemberChangeSyntax
         {
             var isVoter = arguments.Is(i + 1, "VOTER"u8);
             if (!RespNumber.TryParse(arguments[i], out var id) || id is < 1 or > byte.MaxValue)
-                problem = $"server id '{Errors.Quote(arguments[i])}' is not between 1 and {byte.MaxValue}";
+                problem = $"server id '{BoundedText.Quote(arguments[i])}' is not between 1 and {byte.MaxValue}";
             else if (!isVoter && !arguments.Is(i + 1, "READ_REPLICA"u8))
                 problem = $"the role of server {id} must be VOTER or READ_REPLICA";
             else if (arguments[i + 2].Length > MembershipChange.AddressBytesMax)
                 problem = $"the address of server {id} is longer than {MembershipChange.AddressBytesMax} bytes";
             else
-                members.Add(new DesiredMember((int)id, Encoding.UTF8.GetString(arguments[i + 2]), isVoter));
+                members.Add(new DesiredMember((int)id, BoundedText.Utf8(arguments[i + 2], MembershipChange.AddressBytesMax), isVoter));
         }
 
         var change = new MembershipChange(version, [.. members]);

@@ -81,7 +81,7 @@ internal static class MemberCommands
 
         replies.Map(3 + settings.Length);
         replies.Field("cluster", status.ClusterId.ToString());
-        replies.Field("roster", roster.IsLogged ? Convert.ToBase64String(RosterCodec.Encode(roster)) : "");
+        replies.Field("roster", roster.IsLogged ? BoundedText.Base64(RosterCodec.Encode(roster), BoundedText.BytesMax) : "");
         replies.Field("running", string.Join(',', RunningOrdinals(status).Select(roster.IdOf)));
         foreach (var (name, value) in settings)
             replies.Field(name, value);

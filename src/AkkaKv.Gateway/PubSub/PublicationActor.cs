@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.PubSub;
 
@@ -66,7 +66,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
                 case PublicationKind.SentinelMultiplexers:
                     _gateway.Sentinel.Multiplexers.OnBroadcast(content, now);
                     break;
-                case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
+                case PublicationKind.Events when NotifiedEvents.Read(BoundedText.Name(content)) is { } events:
                     _gateway.Runtime.NotifiedEvents = events;
                     break;
                 case PublicationKind.RequestEvents when _gateway.Runtime.NotifiedEvents != _gateway.Settings.NotifiedEvents:

@@ -38,7 +38,7 @@ internal static class CursorCommands
         if (reader.Error is null && cursors.Read(id, user, count, context.Settings.Now) is { } page)
             page.Write(context.Replies);
         else
-            context.Replies.Error(reader.Error ?? $"Cursor not found, id: {Errors.Quote(arguments[3])}");
+            context.Replies.Error(reader.Error ?? $"Cursor not found, id: {BoundedText.Quote(arguments[3])}");
 
         // The client gets an error instead of this row, and must not continue without it.
         if (!context.TryHoldLocalReply())

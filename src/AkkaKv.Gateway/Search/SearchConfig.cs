@@ -49,7 +49,7 @@ internal static class SearchConfig
 
     private static void Get(CommandContext context, RequestArguments arguments)
     {
-        var name = ArgumentText.Decode(arguments[2]).ToUpperInvariant();
+        var name = BoundedText.Name(arguments[2]).ToUpperInvariant();
         var found = Array.FindAll(Options, option => name == "*" || name == option.Option);
         var replies = context.Replies;
         if (replies.IsResp3)
@@ -71,12 +71,12 @@ internal static class SearchConfig
     private static void Set(CommandContext context, RequestArguments arguments) => context.ReplyOkOrError(
         AsConfigSet(arguments) is { } request
             ? ConfigCommands.Set(context.Gateway, request.Arguments)
-            : $"Invalid option '{Errors.Quote(arguments[2])}'; FT.CONFIG GET * lists the options");
+            : $"Invalid option '{BoundedText.Quote(arguments[2])}'; FT.CONFIG GET * lists the options");
 
     /// <summary>Returns null for an unknown option.</summary>
     private static OwnedRequest? AsConfigSet(RequestArguments arguments)
     {
-        var value = Encoding.UTF8.GetBytes(ArgumentText.Decode(arguments[3]));
+        var value = Encoding.UTF8.GetBytes(BoundedText.Name(arguments[3]));
         foreach (var (option, parameter) in Options)
         {
             if (Ascii.EqualsIgnoreCase(arguments[2], option))

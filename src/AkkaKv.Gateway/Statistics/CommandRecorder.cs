@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
@@ -174,7 +173,7 @@ internal sealed class CommandRecorder(
     private void CountError(CommandSpec command, ReadOnlySpan<byte> error, bool isRejected)
     {
         if (CommandActivities.HasListeners)
-            _error ??= Encoding.ASCII.GetString(error[1..Math.Max(1, error.IndexOfAny(" \r"u8))]);
+            _error ??= BoundedText.Ascii(error[1..Math.Max(1, error.IndexOfAny(" \r"u8))], BoundedText.QuotedBytesMax);
         loop.Statistics.Of(command).AddError(isRejected);
         serverStatistics.CountError(error);
     }

@@ -115,7 +115,7 @@ internal static class MonitoringCommands
     {
         var wanted = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i++)
-            wanted.Add(ArgumentText.Decode(arguments[i]).ToLowerInvariant());
+            wanted.Add(BoundedText.Name(arguments[i]).ToLowerInvariant());
         var found = context.Gateway.Statistics.ByCommand()
             .Where(pair => wanted.Count == 0 || wanted.Contains(pair.Key) || wanted.Contains(pair.Key.Split('|')[0]))
             .Where(static pair => pair.Value.Calls > 0)

@@ -40,7 +40,7 @@ internal static class RedactedArguments
         "auth" => i > 0,
         "hello" => (i > 1 && arguments.Is(i - 1, "AUTH"u8)) || (i > 2 && arguments.Is(i - 2, "AUTH"u8)),
         "acl|setuser" or "acl|deluser" or "acl|load" => i > 1, // Their log form contains all users.
-        "config|set" => i > 2 && i % 2 == 1 && ArgumentText.Decode(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
+        "config|set" => i > 2 && i % 2 == 1 && BoundedText.Name(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
         _ => false,
     };
 }

@@ -210,7 +210,7 @@ internal static class TrackingCommands
     }
 
     private static string OverlapError(byte[] prefix, string kind, byte[] other) =>
-        $"ERR Prefix '{ArgumentText.Decode(prefix)}' overlaps with {kind} prefix '{ArgumentText.Decode(other)}'. {Rule}";
+        $"ERR Prefix '{BoundedText.Name(prefix)}' overlaps with {kind} prefix '{BoundedText.Name(other)}'. {Rule}";
 
     private static bool Overlaps(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
 }

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
 using AkkaKv.Actors;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting.Configuration;
 
@@ -46,11 +48,8 @@ internal static class AkkaConfigFactory
     public static Config LoadEmbedded(string name) => ConfigurationFactory.ParseString(ReadEmbeddedText(name));
 
     /// <summary>Returns the text of an embedded <c>hocon/</c> file.</summary>
-    public static string ReadEmbeddedText(string name)
-    {
-        using var reader = new StreamReader(typeof(AkkaConfigFactory).Assembly.GetManifestResourceStream(name)!);
-        return reader.ReadToEnd();
-    }
+    public static string ReadEmbeddedText(string name) =>
+        BoundedText.Read(typeof(AkkaConfigFactory).Assembly.GetManifestResourceStream(name)!, Encoding.UTF8).Text;
 
     /// <summary>
     /// Returns the settings that cannot be overridden. <see cref="JoinActor"/> supplies the seed nodes. <c>min-nr-of-members</c> is 1 so

@@ -136,7 +136,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         if (OperationTable.Find(request.Arguments) is not { IsInternal: false } operation || !operation.Accepts(request.Arguments.Count)
             || !isAllowed(operation, request))
         {
-            return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
+            return Error($"ERR '{BoundedText.Quote(name.Bytes.Span)}' cannot be sent to another shard");
         }
 
         try

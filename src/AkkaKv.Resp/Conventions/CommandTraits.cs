@@ -60,7 +60,7 @@ internal static class CommandTraits
             return true;
         return command.Equals("CLUSTER", StringComparison.OrdinalIgnoreCase)
             && arguments is [var subcommand, ..]
-            && ClusterReads.Contains(Encoding.UTF8.GetString(subcommand.Span));
+            && ClusterReads.Contains(BoundedText.Name(subcommand.Span));
     }
 
     /// <summary>Returns true if a command waits while its search index is being built.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 using DocumentNode = AkkaKv.Core.Json.JsonNode;
 using WorkBudget = AkkaKv.Core.Operations.WorkBudget;
 using JsonTree = AkkaKv.Core.Json.JsonTree;
@@ -66,6 +67,6 @@ internal static class DocumentOutline
             text = text[..text.LastIndexOfAnyExceptInRange((byte)0x80, (byte)0xBF)];
         }
 
-        description[field] = Encoding.Latin1.GetString(text);
+        description[field] = BoundedText.Latin1(text, TextBytesMax);
     }
 }

@@ -1,7 +1,9 @@
 using System.Net.Sockets;
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
+using AkkaKv.Resp;
 using AkkaKv.Server.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -140,9 +142,6 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         (store.Gateway.Gateway is not { } gateway || await gateway.UsersMonitor.AdmitAsync(isDiagnostic: true).ConfigureAwait(false))
         && HttpLogin.Allows(store.Users, request.Headers.Authorization);
 
-    private static string ReadResource(string name)
-    {
-        using var reader = new StreamReader(typeof(HttpEndpoints).Assembly.GetManifestResourceStream(name)!);
-        return reader.ReadToEnd();
-    }
+    private static string ReadResource(string name) =>
+        BoundedText.Read(typeof(HttpEndpoints).Assembly.GetManifestResourceStream(name)!, Encoding.UTF8).Text;
 }

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Hosting;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
@@ -44,7 +45,8 @@ internal static class HttpLogin
             return null;
         }
 
-        var parts = Encoding.UTF8.GetString(Convert.FromBase64String(authorization[Scheme.Length..])).Split(':', 2);
+        var credentials = Convert.FromBase64String(authorization[Scheme.Length..]);
+        var parts = BoundedText.Utf8(credentials, HttpConnectionLimit.InputBytesMax).Split(':', 2);
         return parts is [var user, var password] ? (user.Length == 0 ? User.DefaultName : user, password) : null;
     }
 }

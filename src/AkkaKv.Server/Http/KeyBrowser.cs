@@ -126,10 +126,10 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
     private static JsonNode? ToJson(RespValue reply) => reply switch
     {
         { IsNull: true } => null,
-        { IsError: true } => new JsonObject { ["error"] = reply.Text },
+        { IsError: true } => new JsonObject { ["error"] = BoundedText.Utf8(reply.Bytes.Span, TextMax) },
         { Kind: RespKind.Integer, Integer: >= -ExactIntegerMax and <= ExactIntegerMax } => reply.Integer,
         { Kind: RespKind.Integer } => reply.Text,
         { Kind: RespKind.Array or RespKind.Set or RespKind.Map or RespKind.Push } => new JsonArray([.. reply.Items.Select(ToJson)]),
-        _ => Encoding.Latin1.GetString(reply.Bytes.Span[..Math.Min(reply.Bytes.Length, TextMax)]),
+        _ => BoundedText.Latin1(reply.Bytes.Span, TextMax),
     };
 }

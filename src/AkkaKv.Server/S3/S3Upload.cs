@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using AkkaKv.Resp;
 using Amazon.S3.Model;
 
 namespace AkkaKv.Server.S3;
@@ -162,7 +163,7 @@ internal sealed class S3Upload : IDisposable
             UploadId = _id,
             PartNumber = number,
             InputStream = content,
-            MD5Digest = Convert.ToBase64String(MD5.HashData(part)),
+            MD5Digest = BoundedText.Base64(MD5.HashData(part), MD5.HashSizeInBytes),
             UseChunkEncoding = false,
         };
         request.StreamTransferProgress += (_, progress) => Volatile.Write(ref _sentBytes, progress.TransferredBytes);

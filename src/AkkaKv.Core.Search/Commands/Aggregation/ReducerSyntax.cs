@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Resp;
 
@@ -11,7 +10,7 @@ internal static class ReducerSyntax
     /// <summary>Returns the name of the result, and what creates the reducer. Both are void if the reader fails.</summary>
     public static (byte[] Name, Func<Pipeline, Reducer> Create) Read(ref ArgumentReader reader)
     {
-        var function = Errors.Quote(reader.Take());
+        var function = BoundedText.Quote(reader.Take());
         function = Ascii.IsValid(function) ? function.ToUpperInvariant() : function;
         var arguments = reader.TakeList();
         var list = new ArgumentReader(arguments, first: 0);

@@ -89,7 +89,7 @@ internal sealed class FtPart() : IndexRead(
         var context = TakeContext(ref options);
         var arguments = x.Arguments.From(x.Count - options.Left);
         if (arguments.Count == 0 || OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
-            || SlotSet.Parse(Encoding.ASCII.GetString(x[3])) is not { } wanted)
+            || SlotSet.Parse(x[3]) is not { } wanted)
         {
             return Errors.Syntax;
         }

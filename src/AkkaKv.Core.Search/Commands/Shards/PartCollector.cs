@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
@@ -55,7 +54,7 @@ internal sealed class PartCollector
         get
         {
             var shard = Owners.OrderBy(IsWorthAsking).First();
-            var name = Errors.Quote(Index!.Name);
+            var name = BoundedText.Quote(Index!.Name);
             return !_errors.TryGetValue(shard, out var error) ? $"TRYAGAIN slots of shard {shard} are moving, or it is being replaced"
                 : error is null ? $"TRYAGAIN shard {shard} cannot be reached, and a query needs all shards"
                 : error == Errors.Syntax ? $"ERR shard {shard} runs a release without this command; upgrade all its servers"
@@ -96,7 +95,7 @@ internal sealed class PartCollector
     public void Add(int shard, RespValue? reply)
     {
         var part = new PartReader(shard, reply?.Bytes ?? default);
-        var slots = reply is { IsError: false } ? SlotSet.Parse(Encoding.ASCII.GetString(part.TakeText().Span)) : null;
+        var slots = reply is { IsError: false } ? SlotSet.Parse(part.TakeText().Span) : null;
         if (slots is null || part.IsMalformed)
         {
             _errors[shard] = reply is { IsError: false } ? PartReader.MalformedError(shard) : reply?.Text;

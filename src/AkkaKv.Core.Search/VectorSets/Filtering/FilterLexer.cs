@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
@@ -69,7 +70,7 @@ internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)
     {
         Position++;
         var name = Take(NameBytes);
-        var key = Encoding.ASCII.GetString(name);
+        var key = BoundedText.KeyOf(name);
         if (_nameIndexes.TryAdd(key, Names.Count))
         {
             if (!budget.Allocate(TokenBytes + (name.Length * sizeof(char)))) return null;

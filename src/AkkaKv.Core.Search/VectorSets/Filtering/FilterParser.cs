@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search.VectorSets.Filtering;
 
@@ -56,5 +57,5 @@ internal static class FilterParser
         }
     }
 
-    private static string SyntaxError(ReadOnlySpan<byte> near) => $"ERR syntax error in FILTER expression near: {Errors.Quote(near)}";
+    private static string SyntaxError(ReadOnlySpan<byte> near) => $"ERR syntax error in FILTER expression near: {BoundedText.Quote(near)}";
 }

@@ -43,7 +43,7 @@ internal readonly struct ExpiryConditions
             else if (arguments.Is(i, "XX"u8)) options |= Options.IfSome;
             else if (arguments.Is(i, "GT"u8)) options |= Options.IfLater;
             else if (arguments.Is(i, "LT"u8)) options |= Options.IfEarlier;
-            else return $"ERR Unsupported option {Errors.Quote(arguments[i])}";
+            else return $"ERR Unsupported option {BoundedText.Quote(arguments[i])}";
         }
 
         if (options.HasFlag(Options.IfNone) && options != Options.IfNone)

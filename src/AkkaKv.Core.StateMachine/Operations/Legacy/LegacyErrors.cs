@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Legacy;
 
@@ -35,4 +36,8 @@ internal static class LegacyErrors
     /// <summary>Returns the error for a command with too many arguments, below level 3, or below level 4 if it blocks.</summary>
     public static string TooManyArguments(int max) =>
         string.Create(CultureInfo.InvariantCulture, $"ERR more than the {max} arguments allowed here: others would have to wait");
+
+    // Below level 8, which quotes only a prefix.
+    public static string UnknownClaimOption(ReadOnlySpan<byte> option) =>
+        BoundedText.Unbounded(option, "ERR Unrecognized XCLAIM option '", "'");
 }

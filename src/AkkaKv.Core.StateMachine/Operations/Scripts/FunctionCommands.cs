@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;

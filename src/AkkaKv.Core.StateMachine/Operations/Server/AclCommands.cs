@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
@@ -24,9 +23,9 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
 
     private protected override void Change(ref Execution x, UserList users)
     {
-        var name = Encoding.Latin1.GetString(x[3]);
+        var name = BoundedText.Latin1(x[3], RuleBytesMax);
         var tokens = new string[x.Count - 4];
-        for (var i = 0; i < tokens.Length; i++) tokens[i] = Encoding.Latin1.GetString(x[i + 4]);
+        for (var i = 0; i < tokens.Length; i++) tokens[i] = BoundedText.Latin1(x[i + 4], RuleBytesMax);
         var user = users.Find(name) ?? new User(name);
         var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, x.Features, out user);
         var changed = problem is null ? users.With(user) : users;
@@ -58,7 +57,7 @@ internal sealed class DeleteUser() : UsersOperation(371, "ACL|DELUSER users user
 
         for (var i = 3; i < x.Count; i++)
         {
-            var name = Encoding.Latin1.GetString(x[i]);
+            var name = BoundedText.Latin1(x[i], UserList.TextBytesMax + 1);
             removed += users.Find(name) is null ? 0 : 1;
             users = users.Without(name);
         }

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -33,7 +32,7 @@ internal sealed class SetClusterSettings() : Operation(
         for (var i = 2; i < arguments.Count; i += 2)
         {
             if (arguments[i].Length > TextBytesMax || arguments[i + 1].Length > TextBytesMax) return null;
-            settings = settings?.With(Encoding.ASCII.GetString(arguments[i]), Encoding.ASCII.GetString(arguments[i + 1]), features);
+            settings = settings?.With(BoundedText.Name(arguments[i]), BoundedText.Name(arguments[i + 1]), features);
         }
 
         return settings;

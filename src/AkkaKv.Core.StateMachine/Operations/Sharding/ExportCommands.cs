@@ -1,6 +1,6 @@
-using System.Text;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Sharding;
 
@@ -72,7 +72,7 @@ internal sealed class ShardAbort() : ExportOperation(483, "ABORT move data", "Se
     private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
     {
         if (move.IsDecided) return null;
-        var reason = Encoding.UTF8.GetString(x[3][..Math.Min(x[3].Length, ReasonBytesMax)]);
+        var reason = BoundedText.Utf8(x[3], ReasonBytesMax);
         x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Aborted }, Problem = reason };
         return null;
     }

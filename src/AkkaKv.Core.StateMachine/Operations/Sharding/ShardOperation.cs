@@ -49,7 +49,7 @@ internal abstract class ShardOperation : Operation
                 _ when arguments[i].Length > ArgumentBytesMax => false,
                 "listing" => ShardDecoder.DecodeListing(arguments[i]) is not null,
                 "directory" => ShardDecoder.DecodeDirectory(arguments[i]) is not null,
-                "slots" => SlotSet.Parse(Encoding.ASCII.GetString(arguments[i])) is { IsEmpty: false },
+                "slots" => SlotSet.Parse(arguments[i]) is { IsEmpty: false },
                 "bytes-per-second" => IsNumber(arguments[i], MovePlan.BytesPerSecondMin, int.MaxValue),
                 "listing-version" => IsNumber(arguments[i], 1, Replacement.VersionMax),
                 "shard" => IsNumber(arguments[i], 0, ShardDirectory.ShardsMax - 1),
@@ -75,7 +75,7 @@ internal abstract class ShardOperation : Operation
 
     private protected virtual string? RunOutsideDeployment(ref Execution x) => "ERR this store is not a shard of a deployment";
 
-    private protected static SlotSet SlotsAt(in Execution x, int index) => SlotSet.Parse(Encoding.ASCII.GetString(x[index]))!;
+    private protected static SlotSet SlotsAt(in Execution x, int index) => SlotSet.Parse(x[index])!;
 
     private static bool IsNumber(ReadOnlySpan<byte> argument, long min, long max) =>
         RespNumber.TryParse(argument, out var number) && number >= min && number <= max;

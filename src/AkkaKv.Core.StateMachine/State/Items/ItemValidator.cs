@@ -1,7 +1,7 @@
 using AkkaKv.Core.Modules;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 
@@ -37,5 +37,5 @@ internal static class ItemValidator
 
     /// <summary>Returns an error message that names an item and its problem.</summary>
     public static string Describe(int database, ReadOnlySpan<byte> key, string problem) =>
-        $"key '{Errors.Quote(key)}' in database {database} {problem}";
+        $"key '{BoundedText.Quote(key)}' in database {database} {problem}";
 }

@@ -3,6 +3,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 
@@ -65,7 +66,7 @@ internal sealed class UsersPart(UndoLog undoLog) : ValuePart<UserList>(SnapshotB
         features.HasStructuredUsers ? UserCodec.Encode(value) : Encoding.Latin1.GetBytes(value.ToString());
 
     protected override UserList? Decode(ReadOnlySpan<byte> bytes, Features features) =>
-        features.HasStructuredUsers ? UserCodec.Decode(bytes) : LegacyUserText.Decode(Encoding.Latin1.GetString(bytes));
+        features.HasStructuredUsers ? UserCodec.Decode(bytes) : LegacyUserText.Decode(BoundedText.Latin1(bytes, BoundedText.BytesMax));
 }
 
 internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>(SnapshotBlock.Settings, "settings", undoLog)
@@ -75,7 +76,7 @@ internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>
     protected override byte[] Encode(ClusterSettings value, Features features) => Encoding.ASCII.GetBytes(value.ToString());
 
     protected override ClusterSettings? Decode(ReadOnlySpan<byte> bytes, Features features) =>
-        features.HasClusterSettings ? ClusterSettings.Parse(Encoding.ASCII.GetString(bytes), features) : null;
+        features.HasClusterSettings ? ClusterSettings.Parse(BoundedText.Ascii(bytes, BoundedText.BytesMax), features) : null;
 }
 
 /// <summary>

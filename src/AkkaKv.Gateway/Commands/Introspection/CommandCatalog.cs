@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Cluster;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands.Introspection;
 
@@ -44,7 +45,7 @@ internal static class CommandCatalog
     public static ImmutableArray<CommandSpec> SubcommandsOf(CommandSpec command) => ByParent.GetValueOrDefault(command, []);
 
     /// <summary>Looks up a command, or a subcommand written as <c>parent|name</c>. Returns null if there is none.</summary>
-    public static CommandSpec? Find(ReadOnlySpan<byte> name) => ByName.GetValueOrDefault(ArgumentText.Decode(name));
+    public static CommandSpec? Find(ReadOnlySpan<byte> name) => ByName.GetValueOrDefault(BoundedText.Name(name));
 
     private static ImmutableArray<CommandSpec> CollectSubcommands(CommandSpec parent)
     {

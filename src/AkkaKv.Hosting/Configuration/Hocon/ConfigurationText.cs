@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting.Configuration;
 
@@ -34,9 +35,8 @@ internal sealed record ConfigurationText(string Name, string Text, string Window
     {
         // A configuration starts with an ASCII character, so a zero in the first two bytes reveals UTF-16 without a byte order mark.
         var assumed = bytes switch { [_, 0, ..] => Encoding.Unicode, [0, ..] => Encoding.BigEndianUnicode, _ => Encoding.UTF8 };
-        using var reader = new StreamReader(new MemoryStream(bytes), assumed);
-        var text = reader.ReadToEnd();
-        return reader.CurrentEncoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes)
+        var (text, encoding) = BoundedText.Read(new MemoryStream(bytes), assumed);
+        return encoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes)
             ? DecodeMixed(bytes, name)
             : From(text, name);
     }
@@ -50,7 +50,7 @@ internal sealed record ConfigurationText(string Name, string Text, string Window
         {
             var isValid = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == OperationStatus.Done;
             text.Append(rune.ToString());
-            alternative.Append(isValid ? rune.ToString() : windows1252.GetString(bytes[..1]));
+            alternative.Append(isValid ? rune.ToString() : BoundedText.Decode(windows1252, bytes, bytesMax: 1));
             bytes = bytes[(isValid ? length : 1)..];
         }
 
