@@ -88,6 +88,7 @@ internal sealed record Features
     {
         Level = FeatureLevel.V8,
         ChecksReachInOneSelector = true,
+        BoundsStreamErrors = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -244,6 +245,9 @@ internal sealed record Features
 
     /// <summary>The selector that allows a command on an index must allow the index's prefixes too, instead of any selector.</summary>
     public bool ChecksReachInOneSelector { get; private init; }
+
+    /// <summary>An error quotes only the beginning of a missing consumer group, of its key, and of an unknown option of XCLAIM.</summary>
+    public bool BoundsStreamErrors { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -75,6 +75,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>The total bytes allocated by the thread that did the latest key lookup, measured at that lookup.</summary>
     public long AllocatedByReader => Volatile.Read(ref _allocatedByReader);
 
+    /// <summary>What applying an entry has allocated.</summary>
+    public AllocationPeak Allocations { get; } = new();
+
     /// <summary>The feature level that the log starts with.</summary>
     public int Level { get; set; } = FeatureLevel.Current;
 
@@ -367,7 +370,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             lock (_replica.Entries)
                 _replica.Entries.Add(entry);
             _replica.State.MarkPending(entry);
-            _replica.State.Apply(entry, this);
+            using (_replica.Allocations.Measure())
+                _replica.State.Apply(entry, this);
         }
     }
 }

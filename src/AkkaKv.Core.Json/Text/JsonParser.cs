@@ -23,6 +23,9 @@ internal ref struct JsonParser
     private const int TokenCost = 2;
     private const int ErrorCost = 2_000;
 
+    /// <summary>The longest input that the reader may quote in an exception, see <see cref="IsMisspelledLiteral"/>.</summary>
+    private const int QuotableBytesMax = 64 * 1024;
+
     private readonly ReadOnlySpan<byte> _input;
     private readonly WorkBudget _budget;
     private readonly JsonBuffer _output;
@@ -82,8 +85,10 @@ internal ref struct JsonParser
         Span<int> containers = stackalloc int[JsonText.DepthMax];
         try
         {
-            while (_budget.Visit(TokenCost) && reader.Read())
+            while (_budget.Visit(TokenCost))
             {
+                if (_input.Length > QuotableBytesMax && IsMisspelledLiteral(_input[(int)reader.BytesConsumed..])) return Malformed();
+                if (!reader.Read()) break;
                 if (Take(ref reader, containers) is { } error) return error;
             }
 
@@ -91,10 +96,25 @@ internal ref struct JsonParser
         }
         catch (JsonException)
         {
-            // The exception's text and position may change with the runtime, and the reply must not.
-            _budget.Visit(ErrorCost);
-            return Invalid("expected valid JSON", _end);
+            return Malformed(); // The exception's text and position may change with the runtime, and the reply must not.
         }
+    }
+
+    private string Malformed()
+    {
+        _budget.Visit(ErrorCost);
+        return Invalid("expected valid JSON", _end);
+    }
+
+    /// <summary>
+    /// Returns true if the next token only begins like true, false or null. The reader would copy all remaining input into the message of
+    /// its exception, several times and in UTF-16.
+    /// </summary>
+    private static bool IsMisspelledLiteral(ReadOnlySpan<byte> rest)
+    {
+        while (rest is [(byte)',' or (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', .. var after]) rest = after;
+        return rest is [(byte)'t' or (byte)'f' or (byte)'n', ..]
+            && !rest.StartsWith("true"u8) && !rest.StartsWith("false"u8) && !rest.StartsWith("null"u8);
     }
 
     /// <param name="containers">The offsets of the open containers.</param>

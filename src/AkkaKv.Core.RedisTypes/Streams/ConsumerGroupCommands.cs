@@ -174,7 +174,7 @@ internal static class GroupLookup
         this ref Execution x, in StreamValue stream, int key, int name, out StreamGroup group, string errorSuffix = "")
     {
         if (StreamGroup.TryFind(stream.Metadata.Groups, x[name], out group)) return true;
-        BoundedText.WriteError(x.Reply, $"NOGROUP No such key '{KeyAt(x, key)}' or consumer group '", x[name], "'" + errorSuffix);
+        BoundedText.WriteError(x.Reply, $"NOGROUP No such key '{KeyAt(x, key)}' or consumer group '", Shown(x, name), "'" + errorSuffix);
         return false;
     }
 
@@ -202,7 +202,11 @@ internal static class GroupLookup
 
     /// <summary>Replies to a subcommand whose key has no such group.</summary>
     public static void ReplyNoSuchGroup(this in Execution x) =>
-        BoundedText.WriteError(x.Reply, "NOGROUP No such consumer group '", x[3], $"' for key name '{KeyAt(x, 2)}'");
+        BoundedText.WriteError(x.Reply, "NOGROUP No such consumer group '", Shown(x, 3), $"' for key name '{KeyAt(x, 2)}'");
 
-    private static string KeyAt(in Execution x, int index) => BoundedText.Utf8(x[index], Limits.KeyBytesMax);
+    private static string KeyAt(in Execution x, int index) => BoundedText.Utf8(Shown(x, index), Limits.KeyBytesMax);
+
+    /// <summary>Returns the part of an argument that an error quotes.</summary>
+    private static ReadOnlySpan<byte> Shown(in Execution x, int index) =>
+        x.Features.BoundsStreamErrors ? BoundedText.Prefix(x[index], BoundedText.NameBytesMax) : x[index];
 }

@@ -12,11 +12,12 @@ internal sealed class XClaim() : ClaimOperation(
     + "[LASTID id]",
     "Transfers pending entries to a consumer.")
 {
-    protected override string? Check(RequestArguments arguments) => XClaimOptions.Read(arguments).Error;
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        CheckSpelling(features, arguments) ?? XClaimOptions.Read(arguments, features).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = XClaimOptions.Read(x.Arguments);
+        var options = XClaimOptions.Read(x.Arguments, x.Features);
         if (!x.TryLookupGroupForWrite(1, 2, out var target, out var stream, out var group)) return;
         if (options.Last > group.Last) group = group with { Last = options.Last };
         var time = options.Time ?? (x.Now - (options.Idle ?? 0));
@@ -79,17 +80,17 @@ internal sealed class XClaim() : ClaimOperation(
 
         public string? Error { get; private set; }
 
-        public static XClaimOptions Read(RequestArguments arguments)
+        public static XClaimOptions Read(RequestArguments arguments, Features features)
         {
             var options = new XClaimOptions { End = 5 };
             options.IdleMin = options.ReadNumber(arguments, 4, "ERR Invalid min-idle-time argument for XCLAIM");
             while (options.End < arguments.Count && StreamId.TryParse(arguments[options.End], 0, out _)) options.End++;
-            for (var i = options.End; i < arguments.Count && options.Error is null; i++) i += options.ReadOne(arguments, i);
+            for (var i = options.End; i < arguments.Count && options.Error is null; i++) i += options.ReadOne(arguments, i, features);
             return options;
         }
 
         /// <summary>Parses the option at <paramref name="i"/> and returns the number of values that follow it.</summary>
-        private int ReadOne(RequestArguments arguments, int i)
+        private int ReadOne(RequestArguments arguments, int i, Features features)
         {
             var hasMore = i + 1 < arguments.Count;
             if (arguments.Is(i, "FORCE"u8))
@@ -124,7 +125,9 @@ internal sealed class XClaim() : ClaimOperation(
             }
             else
             {
-                Error = LegacyErrors.UnknownClaimOption(arguments[i]);
+                Error = features.BoundsStreamErrors
+                    ? $"ERR Unrecognized XCLAIM option '{BoundedText.Name(arguments[i])}'"
+                    : LegacyErrors.UnknownClaimOption(arguments[i]);
             }
 
             return 1;

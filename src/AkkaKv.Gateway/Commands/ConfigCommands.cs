@@ -35,11 +35,18 @@ internal static class ConfigCommands
 
     private static void Get(CommandContext context, RequestArguments arguments)
     {
-        var patterns = new List<byte[]>();
+        var missing = ConfigParameter.All.ToDictionary(static one => one.Name, static one => Encoding.ASCII.GetBytes(one.Name));
         for (var i = 2; i < arguments.Count; i++)
-            patterns.Add(Encoding.UTF8.GetBytes(BoundedText.Name(arguments[i]).ToLowerInvariant()));
-        var found = Array.FindAll(ConfigParameter.All, parameter =>
-            patterns.Exists(pattern => Glob.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name))));
+        {
+            var pattern = Encoding.UTF8.GetBytes(BoundedText.Name(arguments[i]).ToLowerInvariant());
+            foreach (var (name, bytes) in missing)
+            {
+                if (Glob.IsMatch(pattern, bytes))
+                    missing.Remove(name);
+            }
+        }
+
+        var found = Array.FindAll(ConfigParameter.All, parameter => !missing.ContainsKey(parameter.Name));
         context.Replies.Map(found.Length);
         foreach (var parameter in found)
             context.Replies.Field(parameter.Name, parameter.Get(context.Gateway));

@@ -113,13 +113,13 @@ internal static class MonitoringCommands
 
     private static void Histogram(CommandContext context, RequestArguments arguments)
     {
-        var wanted = new HashSet<string>(StringComparer.Ordinal);
+        var called = context.Gateway.Statistics.ByCommand().Where(static pair => pair.Value.Calls > 0).ToList();
+        var missing = called.SelectMany(static pair => new[] { pair.Key, pair.Key.Split('|')[0] }).ToHashSet(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i++)
-            wanted.Add(BoundedText.Name(arguments[i]).ToLowerInvariant());
-        var found = context.Gateway.Statistics.ByCommand()
-            .Where(pair => wanted.Count == 0 || wanted.Contains(pair.Key) || wanted.Contains(pair.Key.Split('|')[0]))
-            .Where(static pair => pair.Value.Calls > 0)
-            .ToList();
+            missing.Remove(BoundedText.Name(arguments[i]).ToLowerInvariant());
+        var found = arguments.Count == 2
+            ? called
+            : called.FindAll(pair => !missing.Contains(pair.Key) || !missing.Contains(pair.Key.Split('|')[0]));
         context.Replies.Map(found.Count);
         foreach (var (name, statistics) in found)
         {

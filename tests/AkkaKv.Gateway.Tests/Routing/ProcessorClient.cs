@@ -30,6 +30,9 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     /// <summary>How often the processor has asked for the thread pool.</summary>
     public int ThreadPoolSteps { get; private set; }
 
+    /// <summary>What a step of the processor has allocated.</summary>
+    public AllocationPeak Allocations { get; } = new();
+
     /// <summary>Runs before each piece of work for the thread pool, where other clients can intervene.</summary>
     public Action? BeforeSlowWork { get; set; }
 
@@ -38,6 +41,9 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
 
     /// <summary>If set, only the client's waits advance its clock from this time.</summary>
     public long? FrozenAt { get; set; }
+
+    /// <inheritdoc cref="ProcessorWaits.IsDraining"/>
+    public bool IsDraining { get => _processor.Waits.IsDraining; init => _processor.Waits.IsDraining = value; }
 
     public bool IsDisconnected => false;
 
@@ -96,7 +102,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
         {
             Assert.True(since.Elapsed < Wait.Timeout, "The processor has not finished its commands.");
             _processor.BeginTimeSlice();
-            switch (_processor.Advance())
+            switch (Advance())
             {
                 case ProcessorStep.Gather:
                     _processor.OnGathered(0);
@@ -107,7 +113,8 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                 case ProcessorStep.RunOnThreadPool:
                     ThreadPoolSteps++;
                     BeforeSlowWork?.Invoke();
-                    _processor.RunSlowWork();
+                    using (Allocations.Measure())
+                        _processor.RunSlowWork();
                     break;
                 case ProcessorStep.Wait:
                     Assert.NotEqual(Deadline.Never, _processor.Waits.Current.Until);
@@ -125,6 +132,12 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     return output;
             }
         }
+    }
+
+    private ProcessorStep Advance()
+    {
+        using (Allocations.Measure())
+            return _processor.Advance();
     }
 
     private void Send(ArrayBufferWriter<byte> output)
