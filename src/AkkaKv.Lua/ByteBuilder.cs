@@ -7,6 +7,9 @@ internal struct ByteBuilder(Meter meter)
 
     public int Length { get; private set; }
 
+    /// <summary>The memory of the buffer.</summary>
+    public readonly int Capacity => _bytes.Length;
+
     public void Add(byte value)
     {
         if (Length == _bytes.Length) Grow(1);
@@ -30,13 +33,14 @@ internal struct ByteBuilder(Meter meter)
     /// <summary>
     /// Returns the accumulated bytes as a string. The string takes over the buffer, so the builder must not be used again.
     /// </summary>
-    public readonly LuaString ToLuaString() => Length == 0 ? LuaString.Empty : new LuaString(_bytes, Length);
+    public readonly LuaString ToLuaString() => Length == 0 ? LuaString.Empty : meter.Wrap(_bytes, Length);
 
     private void Grow(int count)
     {
         var capacity = Math.Max(Math.Max(16L, Length + (long)count), Math.Min(2L * _bytes.Length, Array.MaxLength));
         meter.BytesLeft += _bytes.Length;
         var bytes = meter.NewBytes(capacity);
+        if (meter.IsInHost) meter.HostBytes -= _bytes.Length;
         _bytes.AsSpan(0, Length).CopyTo(bytes);
         _bytes = bytes;
     }

@@ -74,6 +74,9 @@ public struct LuaCall
         return ResultCount++;
     }
 
+    /// <summary>Returns a result by its zero-based index.</summary>
+    internal readonly LuaValue Result(int result) => _machine.Coroutine.Stack[FirstResult + result];
+
     /// <summary>Overwrites a result that was pushed earlier.</summary>
     internal readonly void Replace(int result, in LuaValue value) => _machine.Coroutine.Stack[FirstResult + result] = value;
 
@@ -105,6 +108,19 @@ public struct LuaCall
     /// <summary>Charges the run for work that the function is about to do, at one step per 5 ns or so.</summary>
     public readonly void Work(long steps) => Meter.Charge(steps);
 
+    /// <summary>
+    /// Declares that the host refers to a value until the run ends. With <see cref="LuaMetering.Complete"/>, the value would otherwise be
+    /// taken for garbage.
+    /// </summary>
+    /// <param name="value">The value.</param>
+    /// <param name="hostBytes">The memory that the host allocates for it, which is charged to the run.</param>
+    public readonly void Keep(LuaValue value, int hostBytes = 0)
+    {
+        if (!Meter.IsComplete) return;
+        Meter.ChargeMemory(Meter.ValueBytes + hostBytes);
+        Meter.Live!.Keep(value, Meter.ValueBytes + hostBytes);
+    }
+
     /// <summary>Creates a table that is charged to this run.</summary>
     public readonly LuaTable NewTable(int values = 0, int fields = 0) => _machine.NewTable(values, fields);
 
@@ -133,6 +149,18 @@ public struct LuaCall
 
     internal readonly long Integer(int index, long defaultValue) => this[index].IsNil ? defaultValue : Integer(index);
 
+    /// <summary>Returns an argument that must be one of some words.</summary>
+    internal readonly string Option(int index, params ReadOnlySpan<string> options)
+    {
+        var given = String(index);
+        foreach (var option in options)
+        {
+            if (System.Text.Ascii.Equals(given.Span, option)) return option;
+        }
+
+        throw Wrong(index, $"invalid option '{given}'");
+    }
+
     internal readonly LuaValue Function(int index) =>
         this[index].Object is LuaFunction ? this[index] : throw Expected(index, "function");
 
@@ -142,7 +170,11 @@ public struct LuaCall
 
     /// <summary>Creates the error for an invalid argument.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "It names an argument of this call.")]
-    public readonly LuaException Wrong(int index, string reason) => new(reason) { Argument = index + 1, HasLocation = false };
+    public readonly LuaException Wrong(int index, string reason) => new(reason) { Argument = index + 1 };
+
+    /// <inheritdoc cref="Wrong(int, string)"/>
+    [SuppressMessage("Performance", "CA1822", Justification = "It names an argument of this call.")]
+    internal readonly LuaException Wrong(int index, LuaMessage reason) => new(reason) { Argument = index + 1 };
 
     /// <summary>Calls a Lua function and returns its first result.</summary>
     internal readonly LuaValue Call(in LuaValue function, params ReadOnlySpan<LuaValue> arguments)

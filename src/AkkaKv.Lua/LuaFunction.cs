@@ -14,6 +14,9 @@ public delegate void LuaBody(ref LuaCall call);
 /// <summary>A function implemented by the host or by a library. It is stateless, so runs on several threads can share it.</summary>
 public sealed class LuaHostFunction : LuaFunction
 {
+    /// <summary>The memory of a function that a run creates, with its delegate and its variables.</summary>
+    internal const int CapturingBytes = 3 * Meter.ObjectBytes;
+
     public LuaHostFunction(string name, LuaBody body)
         : this(name, body, ControlFunction.None)
     {
@@ -37,6 +40,12 @@ public sealed class LuaHostFunction : LuaFunction
     internal LuaBody Body { get; }
 
     internal ControlFunction Control { get; }
+
+    /// <summary>The strings for which <see cref="HostCharges"/> does not charge. It is set before the environment is frozen.</summary>
+    internal FreeStrings FreeStrings { get; set; }
+
+    /// <summary>The values that the body refers to, if a run has created the function; otherwise null.</summary>
+    internal LuaValue[]? Captured { get; init; }
 }
 
 /// <summary>Functions that the interpreter implements itself, because they change which function runs next.</summary>

@@ -23,6 +23,7 @@ public sealed partial class LuaMachine
 
     private readonly LuaEnvironment _environment;
     private readonly Meter _meter = new();
+    private readonly LiveMemory _live;
     private readonly LuaCoroutine _main;
 
     /// <summary>The globals table, which is reused and reset for each run so that nothing of an earlier run remains in it.</summary>
@@ -36,6 +37,7 @@ public sealed partial class LuaMachine
     {
         environment.Freeze();
         _environment = environment;
+        _meter.Live = _live = new LiveMemory(this);
         _meter.Reset(LuaLimits.Default);
         _current = _main = new LuaCoroutine(_meter, InitialStackSlots);
         _globals = new LuaTable(_meter);
@@ -49,6 +51,9 @@ public sealed partial class LuaMachine
     public object? Host { get; set; }
 
     internal Meter Meter => _meter;
+
+    /// <summary>The globals of the last <see cref="Begin"/>, also after a script has ended.</summary>
+    internal LuaTable OwnGlobals => _globals;
 
     internal long RandomState { get; set; }
 
@@ -111,6 +116,7 @@ public sealed partial class LuaMachine
             status = limit.Status;
         }
 
+        if (_meter.IsComplete) _live.Keep(value, hostBytes: 0); // The host may continue the run with another function.
         _main.Clear();
         Globals = _environment.Globals;
         return new LuaOutcome(status, value, _meter.StepsUsed, _meter.BytesUsed, _errorLine);

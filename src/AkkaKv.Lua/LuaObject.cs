@@ -15,6 +15,9 @@ public abstract class LuaObject
     /// </summary>
     internal int Id { get; private protected set; }
 
+    /// <summary>The last count of the <see cref="LiveMemory"/> that has reached the object.</summary>
+    internal int Mark { get; set; }
+
     internal int EnsureId(Meter? meter)
     {
         if (Id == 0 && meter is not null) Id = ++meter.ObjectCount;

@@ -23,7 +23,7 @@ public enum LuaStatus
 /// <param name="Status">How the run ended.</param>
 /// <param name="Value">The first value that the script returned, or the error value.</param>
 /// <param name="Steps">The number of steps used.</param>
-/// <param name="Bytes">The number of bytes allocated.</param>
+/// <param name="Bytes">The number of bytes allocated, without those that a count has found unreachable.</param>
 /// <param name="Line">The source line at which the last error was raised, or 0 if there was none.</param>
 public readonly record struct LuaOutcome(LuaStatus Status, LuaValue Value, long Steps, long Bytes, int Line = 0)
 {

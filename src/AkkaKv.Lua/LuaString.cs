@@ -41,6 +41,18 @@ public sealed class LuaString : IEquatable<LuaString>
 
     public ReadOnlySpan<byte> Span => _bytes.AsSpan(0, Length);
 
+    /// <summary>The length of the array, which may have spare capacity.</summary>
+    internal int Capacity => _bytes.Length;
+
+    /// <summary>See <see cref="LiveMemory"/>. It changes only for a string that belongs to one run.</summary>
+    internal int Mark { get; set; }
+
+    /// <summary>
+    /// True for a string that was made by appending in place, until a table charges for its hash. Creating any other string costs more
+    /// than hashing it.
+    /// </summary>
+    internal bool IsHashUnpaid { get; set; }
+
     /// <summary>The hash, which is the same in every process. It is computed on first use and is never 0.</summary>
     internal int Hash => _hash != 0 ? _hash : _hash = HashOf(Span);
 
@@ -64,14 +76,14 @@ public sealed class LuaString : IEquatable<LuaString>
             _ownsSpareCapacity = false;
             suffix.CopyTo(_bytes.AsSpan(Length));
             meter.ChargeMemory(Meter.StringBytes);
-            return new LuaString(_bytes, (int)length) { _ownsSpareCapacity = true };
+            return new LuaString(_bytes, (int)length) { _ownsSpareCapacity = true, IsHashUnpaid = true, Mark = meter.NewMark };
         }
 
         var addsSpareCapacity = Length >= SpareCapacityThreshold && Length > suffix.Length;
         var bytes = meter.NewBytes(addsSpareCapacity ? Math.Min(2 * length, Array.MaxLength) : length);
         Span.CopyTo(bytes);
         suffix.CopyTo(bytes.AsSpan(Length));
-        return new LuaString(bytes, (int)length) { _ownsSpareCapacity = addsSpareCapacity };
+        return new LuaString(bytes, (int)length) { _ownsSpareCapacity = addsSpareCapacity, Mark = meter.NewMark };
     }
 
     internal int CompareTo(LuaString other) => Span.SequenceCompareTo(other.Span);

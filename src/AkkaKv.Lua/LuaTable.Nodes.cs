@@ -33,6 +33,13 @@ public sealed partial class LuaTable
     /// <summary>Returns the one-based index of a key's node, or 0 if the key is absent.</summary>
     private int Find(LuaString key)
     {
+        if (key.IsHashUnpaid)
+        {
+            if (_meter is null) return FindWithoutHash(key);
+            _meter.SurchargeScan(key.Length);
+            key.IsHashUnpaid = false;
+        }
+
         var nodes = _nodes;
         var hash = key.Hash;
         var steps = 0;
@@ -47,6 +54,17 @@ public sealed partial class LuaTable
             }
 
             if (++steps > FreeChainLinks) _meter?.Charge(1);
+        }
+
+        return 0;
+    }
+
+    /// <summary>A table that runs share has no meter to charge for a hash. Its keys are few and short.</summary>
+    private int FindWithoutHash(LuaString key)
+    {
+        for (var i = 0; i < _nodeCount; i++)
+        {
+            if (key.Equals(_nodes[i].Key.Object as LuaString)) return i + 1;
         }
 
         return 0;

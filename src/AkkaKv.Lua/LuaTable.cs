@@ -60,6 +60,7 @@ public sealed partial class LuaTable : LuaObject
             var absent = present + 1;
             while (!Get(absent).IsNil)
             {
+                _meter?.Surcharge(BorderSearchSteps);
                 present = absent;
                 absent *= 2;
                 if (absent > int.MaxValue) return SearchBorderLinearly();
@@ -107,6 +108,15 @@ public sealed partial class LuaTable : LuaObject
     internal bool IsReadOnly => _isReadOnly;
 
     internal Meter? Owner => _meter;
+
+    internal void CountInto(LiveMemory live)
+    {
+        var bytes = Meter.ObjectBytes + ((long)_array.Length * Meter.ValueBytes) + ((long)Capacity * NodeBytes);
+        live.Add(Capacity > 0 ? bytes + Meter.ArrayBytes : bytes, _array.Length + (2 * _nodeCount));
+        live.Visit(Metatable);
+        live.Visit(_array.AsSpan());
+        foreach (ref readonly var node in _nodes.AsSpan(0, _nodeCount)) live.Visit([node.Key, node.Value]);
+    }
 
     /// <summary>
     /// Makes this table a fresh, writable copy of <paramref name="other"/>. Nothing of its earlier state remains observable.

@@ -54,6 +54,7 @@ internal sealed partial class FunctionBuilder
         Emit(Opcode.Return, 0, 1);
         return new Prototype
         {
+            Mark = _meter.NewMark,
             Code = [.. _code],
             Constants = [.. _constants],
             Functions = [.. _functions],

@@ -3,8 +3,8 @@ namespace AkkaKv.Lua;
 /// <summary>The basic functions. Those that read files, print or load precompiled code are omitted.</summary>
 internal static class BaseLibrary
 {
-    public static readonly LuaHostFunction NextFunction = new("next", Next);
-    private static readonly LuaHostFunction NextIndexFunction = new("ipairs.next", NextIndex);
+    public static readonly LuaHostFunction NextFunction = new("next", Next) { FreeStrings = FreeStrings.All };
+    private static readonly LuaHostFunction NextIndexFunction = new("ipairs.next", NextIndex) { FreeStrings = FreeStrings.All };
 
     private static readonly LuaString NilText = new("nil"u8);
     private static readonly LuaString TrueText = new("true"u8);
@@ -25,6 +25,8 @@ internal static class BaseLibrary
             ("unpack", Unpack),
         ];
         foreach (var (name, body) in functions) globals[name] = new LuaHostFunction(name, body);
+        globals.Free(FreeStrings.All, "assert", "error", "getmetatable", "rawequal", "rawget", "rawset", "select", "type", "unpack");
+        globals.Free(FreeStrings.First, "tostring");
     }
 
     /// <summary>Creates the metatable that makes reading an undefined global an error.</summary>
@@ -64,9 +66,7 @@ internal static class BaseLibrary
     /// </summary>
     private static void CollectGarbage(ref LuaCall call)
     {
-        var option = call[0].IsNil ? "collect" : call.String(0).ToString();
-        if (option is not ("collect" or "count" or "restart" or "setpause" or "setstepmul" or "step" or "stop"))
-            throw call.Wrong(0, $"invalid option '{option}'");
+        var option = call[0].IsNil ? "collect" : call.Option(0, "collect", "count", "restart", "setpause", "setstepmul", "step", "stop");
         call.Return(option == "count" ? call.Meter.BytesUsed / 1024.0 : 0.0);
     }
 
@@ -291,6 +291,7 @@ internal static class BaseLibrary
         if ((ulong)(last - first) >= (ulong)(LuaCall.ResultsMax - call.Count)) throw new LuaException("too many results to unpack");
         var count = (int)(last - first) + 1;
         call.Work(count / 4);
+        call.Meter.Surcharge(count);
         for (var i = 0; i < count; i++) call.Push(table.Get(first + i));
     }
 }

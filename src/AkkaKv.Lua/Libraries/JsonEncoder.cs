@@ -126,6 +126,7 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
         }
 
         Span<byte> digits = stackalloc byte[NumberText.LengthMax];
+        if (settings.Precision != JsonSettings.Default.Precision) meter.Surcharge(NumberText.Steps);
         var length = settings.Precision == JsonSettings.Default.Precision
             ? meter.FormatNumber(number, digits)
             : NumberText.WriteGeneral(number, settings.Precision, keepTrailingZeros: false, digits);

@@ -87,8 +87,7 @@ internal static class JsonLibrary
     {
         if (!call[0].IsNil)
         {
-            current = call[0].Type == LuaType.Boolean ? call[0].IsTrue ? "true" : "false" : call.String(0).ToString();
-            if (!choices.Contains(current)) throw call.Wrong(0, $"invalid option '{current}'");
+            current = call[0].Type == LuaType.Boolean ? call[0].IsTrue ? "true" : "false" : call.Option(0, choices);
             call.Json = change(call.Json, current);
         }
 

@@ -7,6 +7,7 @@ internal static class MessagePackLibrary
     {
         var library = Library.Of(
             "cmsgpack", ("pack", MessagePackWriter.Pack), ("unpack", Unpack), ("unpack_one", UnpackOne), ("unpack_limit", UnpackLimit));
+        library.Free(FreeStrings.First, "unpack_one", "unpack_limit");
         library["_NAME"] = "cmsgpack";
         library["_VERSION"] = "lua-cmsgpack 0.4.0";
         library["_COPYRIGHT"] = "Copyright (C) 2012, Salvatore Sanfilippo";

@@ -23,7 +23,7 @@ internal ref struct PatternMatcher(
     private readonly ReadOnlySpan<byte> _subject = subject;
     private readonly ReadOnlySpan<byte> _pattern = pattern;
     private readonly Span<Capture> _captures = captures;
-    private readonly bool _hasSurcharge = meter.Prices.HasPatternSurcharge;
+    private readonly bool _hasSurcharge = meter.HasPatternSurcharge;
     private int _depth;
 
     public struct Capture

@@ -8,6 +8,9 @@ internal static class StringFormat
     /// <summary>The buffer size for the longest number at the highest precision.</summary>
     private const int NumberLengthMax = 512;
 
+    /// <summary>The surcharge for each conversion. That of an integer allocates several strings.</summary>
+    private const int ConversionSteps = 20;
+
     /// <summary>The flags, width and precision between % and the conversion character.</summary>
     private ref struct Specification
     {
@@ -82,6 +85,7 @@ internal static class StringFormat
     private static void Convert(ref LuaCall call, ref ByteBuilder text, char conversion, in Specification specification, int argument)
     {
         Span<byte> digits = stackalloc byte[NumberLengthMax];
+        call.Meter.Surcharge(ConversionSteps);
         switch (conversion)
         {
             case 'c':

@@ -7,7 +7,8 @@ internal static class StringLibrary
         "string", ("byte", Byte), ("char", Char), ("dump", Dump), ("find", StringSearch.Find), ("format", StringFormat.Format),
         ("gfind", StringSearch.MatchAll), ("gmatch", StringSearch.MatchAll), ("gsub", StringSearch.Replace),
         ("len", static (ref call) => call.Return((double)call.String(0).Length)), ("lower", Lower), ("match", StringSearch.Match),
-        ("rep", Repeat), ("reverse", Reverse), ("sub", Substring), ("upper", Upper));
+        ("rep", Repeat), ("reverse", Reverse), ("sub", Substring), ("upper", Upper))
+        .Free(FreeStrings.First, "byte", "find", "gfind", "gmatch", "len", "match", "sub");
 
     /// <summary>Converts a position that may be negative, counting from the end, to an absolute position.</summary>
     public static long AbsolutePosition(long position, int length) => position >= 0 ? position : Math.Max(0, position + length + 1);
@@ -28,7 +29,7 @@ internal static class StringLibrary
         var bytes = call.Meter.NewBytes(call.Count);
         for (var i = 0; i < bytes.Length; i++)
             bytes[i] = call.Integer(i) is >= 0 and <= byte.MaxValue and var value ? (byte)value : throw call.Wrong(i, "invalid value");
-        call.Return(new LuaString(bytes));
+        call.Return(call.Meter.Wrap(bytes, bytes.Length));
     }
 
     private static void Dump(ref LuaCall call)
@@ -49,7 +50,7 @@ internal static class StringLibrary
         var bytes = call.Meter.NewBytes(text.Length);
         call.Work(text.Length / 4);
         for (var i = 0; i < bytes.Length; i++) bytes[i] = map(text[i]);
-        call.Return(new LuaString(bytes));
+        call.Return(call.Meter.Wrap(bytes, bytes.Length));
     }
 
     private static void Repeat(ref LuaCall call)
@@ -66,7 +67,7 @@ internal static class StringLibrary
         text.Span.CopyTo(bytes);
         for (var done = text.Length; done < bytes.Length; done *= 2)
             bytes.AsSpan(0, Math.Min(done, bytes.Length - done)).CopyTo(bytes.AsSpan(done));
-        call.Return(new LuaString(bytes));
+        call.Return(call.Meter.Wrap(bytes, bytes.Length));
     }
 
     private static void Reverse(ref LuaCall call)
@@ -75,7 +76,7 @@ internal static class StringLibrary
         var bytes = call.Meter.NewBytes(text.Length);
         text.Span.CopyTo(bytes);
         bytes.AsSpan().Reverse();
-        call.Return(new LuaString(bytes));
+        call.Return(call.Meter.Wrap(bytes, bytes.Length));
     }
 
     private static void Substring(ref LuaCall call)

@@ -28,8 +28,10 @@ internal static class StringSearch
         var text = call.String(0);
         var pattern = call.String(1);
         var offset = 0;
-        call.Meter.ChargeMemory(3 * Meter.ObjectBytes);
-        call.Return(new LuaHostFunction("gmatch.next", (ref call) =>
+        call.Meter.ChargeMemory(LuaHostFunction.CapturingBytes);
+        call.Return(new LuaHostFunction("gmatch.next", Next) { Captured = [text, pattern] });
+
+        void Next(ref LuaCall call)
         {
             var matcher = new PatternMatcher(
                 text.Span, pattern.Span, stackalloc PatternMatcher.Capture[PatternMatcher.CapturesMax], call.Meter);
@@ -44,7 +46,7 @@ internal static class StringSearch
             }
 
             call.Return(default);
-        }));
+        }
     }
 
     public static void Replace(ref LuaCall call)
@@ -59,7 +61,7 @@ internal static class StringSearch
         var matcher = new PatternMatcher(
             text.Span, isAnchored ? pattern[1..] : pattern, stackalloc PatternMatcher.Capture[PatternMatcher.CapturesMax], call.Meter);
         var result = new ByteBuilder(call.Meter);
-        var (offset, count) = (0, 0);
+        var (offset, count, hostBytes) = (0, 0, call.Meter.HostBytes);
         while (count < max)
         {
             var end = matcher.MatchAt(offset);
@@ -68,6 +70,7 @@ internal static class StringSearch
                 count++;
                 call.Meter.ChargePattern(ReplacementSteps);
                 AddReplacement(ref call, ref result, matcher, replacement, text.Span, offset, end);
+                call.Meter.HostBytes = hostBytes + result.Capacity; // The captures are garbage now.
             }
 
             if (end > offset) offset = end;
@@ -89,7 +92,7 @@ internal static class StringSearch
         if (isFind && !call[3].IsTrue) call.Meter.ChargePattern(pattern.Length / BytesPerStep);
         if (isFind && (call[3].IsTrue || !pattern.ContainsAny(Special)))
         {
-            var found = call.Meter.Prices.HasPatternSurcharge
+            var found = call.Meter.HasPatternSurcharge
                 ? FindByFirstByte(call.Meter, text.Span, pattern, begin)
                 : FindByPrefix(call.Meter, text.Span, pattern, begin);
             if (found < 0)

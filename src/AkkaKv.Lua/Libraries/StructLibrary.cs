@@ -9,7 +9,8 @@ internal static class StructLibrary
 {
     private const int IntegerBytesMax = 32;
 
-    public static LuaTable Create() => Library.Of("struct", ("pack", Pack), ("unpack", Unpack), ("size", Size));
+    public static LuaTable Create() =>
+        Library.Of("struct", ("pack", Pack), ("unpack", Unpack), ("size", Size)).Free(FreeStrings.Second, "unpack");
 
     /// <summary>Reads a format string option by option, tracking the byte order and alignment.</summary>
     private ref struct FormatReader(ReadOnlySpan<byte> format)
@@ -159,6 +160,7 @@ internal static class StructLibrary
                     break;
                 case 's':
                     var length = bytes[offset..].IndexOf((byte)0);
+                    call.Meter.SurchargeScan(length < 0 ? bytes.Length - offset : length);
                     if (length < 0) throw new LuaException("unfinished string in data");
                     call.Push(call.NewString(bytes.Slice(offset, length)));
                     offset += length + 1;

@@ -4,7 +4,8 @@ internal static class TableLibrary
 {
     public static LuaTable Create() => Library.Of(
         "table", ("concat", Concat), ("foreach", ForEach), ("foreachi", ForEachIndex), ("getn", Count), ("insert", Insert),
-        ("maxn", LargestIndex), ("remove", Remove), ("setn", SetCount), ("sort", Sort));
+        ("maxn", LargestIndex), ("remove", Remove), ("setn", SetCount), ("sort", Sort))
+        .Free(FreeStrings.All, "foreach", "foreachi", "insert", "remove");
 
     private static void Concat(ref LuaCall call)
     {
@@ -110,6 +111,7 @@ internal static class TableLibrary
         var count = table.Length;
         call.Meter.ChargeMemory((long)count * Meter.ValueBytes);
         var values = new LuaValue[count];
+        if (call.Meter.IsComplete) call.Meter.Live!.Hold(values); // The comparison function may empty the table.
         for (var i = 0; i < count; i++) values[i] = table.Get(i + 1);
         Sorting.Sort(ref call, values, function);
         for (var i = 0; i < count; i++) table.Set(new LuaValue(i + 1.0), values[i]);

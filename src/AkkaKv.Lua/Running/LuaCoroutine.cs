@@ -84,6 +84,16 @@ public sealed class LuaCoroutine : LuaObject
         return frame;
     }
 
+    /// <summary>Frames and slots that are not in use count too, because they keep their values from being collected.</summary>
+    internal void CountInto(LiveMemory live)
+    {
+        var bytes = Meter.ObjectBytes + ((long)Frames.Length * FrameBytes) + ((long)Stack.Length * Meter.ValueBytes);
+        live.Add(bytes, Frames.Length + Stack.Length);
+        live.Visit(Stack.AsSpan());
+        foreach (var frame in Frames) live.Visit(frame?.Closure);
+        live.Visit(Resumer);
+    }
+
     /// <summary>Restores the initial state and capacity, so that the cost of a run does not depend on the previous run.</summary>
     internal void Clear()
     {

@@ -9,6 +9,9 @@ public sealed partial class LuaMachine
     /// <summary>The maximum nesting of host functions that call back into Lua. Each level uses the thread's stack.</summary>
     private const int HostCallsMax = 100;
 
+    /// <summary>The surcharge for a call from the host. If that calls a host function, no instruction pays for it.</summary>
+    private const int CallbackSteps = 8;
+
     private int _hostCalls;
 
     /// <summary>Calls the value in a slot with the arguments above it. For a Lua function, this only pushes the frame.</summary>
@@ -91,7 +94,8 @@ public sealed partial class LuaMachine
     {
         _top = function + 1 + count;
         var call = new LuaCall(this, function + 1, count);
-        host.Body(ref call);
+        if (_meter.IsComplete) HostCharges.Call(host, ref call);
+        else host.Body(ref call);
         if (call.IsFailed) Raise(call.Failure, call.FailureLevel);
         else CompleteCall(call.FirstResult, call.ResultCount, destination);
     }
@@ -214,6 +218,13 @@ public sealed partial class LuaMachine
         coroutine.Push(FrameKind.Host, function, default);
         coroutine.HostCalls++;
         _hostCalls++;
+        _meter.Surcharge(CallbackSteps);
+
+        // The function may overwrite its parameters, while the host still refers to the arguments.
+        var outerValues = _live.HeldCount;
+        for (var i = 0; i <= count && _meter.IsComplete; i++) _live.Hold(coroutine.Stack[function + i].Object);
+        var (wasInHost, hostBytes, hostValues) = (_meter.IsInHost, _meter.HostBytes, _live.HeldCount);
+        _meter.IsInHost = false;
         LuaException? error = null;
         var isDone = false;
         while (!isDone)
@@ -222,16 +233,22 @@ public sealed partial class LuaMachine
             {
                 if (error is null) Call(function, count, new Destination(function, -1));
                 else if (!Unwind(error.Value)) break;
+                error = null;
                 Execute();
                 isDone = true;
             }
             catch (LuaException thrown)
             {
+                // The exception has ended the host functions above this one.
+                (_meter.IsInHost, _meter.HostBytes) = (false, hostBytes);
+                _live.Release(hostValues);
                 error = WithLocation(thrown);
                 _meter.Charge(ExceptionSteps);
             }
         }
 
+        _meter.IsInHost = wasInHost;
+        _live.Release(outerValues);
         _hostCalls--;
         coroutine.HostCalls--;
         coroutine.Depth--;

@@ -1,8 +1,15 @@
+using System.Text;
+
 namespace AkkaKv.Lua;
 
 /// <summary>Functions that only transfer control: <c>pcall</c>, <c>xpcall</c>, and resuming and yielding coroutines.</summary>
 public sealed partial class LuaMachine
 {
+    /// <summary>By status. They are shared, because a script can keep any number of them and is not charged for them.</summary>
+    private static readonly LuaString[] ResumeErrors = Array.ConvertAll(
+        Enum.GetValues<CoroutineStatus>(),
+        static status => new LuaString(Encoding.ASCII.GetBytes($"cannot resume {status.ToString().ToLowerInvariant()} coroutine")));
+
     /// <summary>
     /// Executes a control function. Returns true if the caller must now make the call that the updated arguments describe.
     /// </summary>
@@ -23,7 +30,7 @@ public sealed partial class LuaMachine
                 break;
             case ControlFunction.Resume:
                 if (count == 0 || _current.Stack[function + 1].Object is not LuaCoroutine coroutine)
-                    throw new LuaException("coroutine expected") { Argument = 1, HasLocation = false };
+                    throw new LuaException("coroutine expected") { Argument = 1 };
                 count--;
                 return Resume(coroutine, function + 2, ref function, ref count, ref destination, isWrapped: false);
             default:
@@ -36,7 +43,7 @@ public sealed partial class LuaMachine
         return true;
     }
 
-    private static LuaException MissingArgument(int argument) => new("value expected") { Argument = argument, HasLocation = false };
+    private static LuaException MissingArgument(int argument) => new("value expected") { Argument = argument };
 
     /// <summary>Resumes a coroutine. Returns true if it is starting, in which case the caller must call its function.</summary>
     private bool Resume(
@@ -70,8 +77,8 @@ public sealed partial class LuaMachine
 
     private void FailResume(LuaCoroutine coroutine, int function, in Destination destination, bool isWrapped)
     {
-        var error = $"cannot resume {coroutine.Status.ToString().ToLowerInvariant()} coroutine";
-        if (isWrapped) throw new LuaException(error);
+        var error = ResumeErrors[(int)coroutine.Status];
+        if (isWrapped) throw new LuaException($"{error}");
         _current.Stack[function] = false;
         _current.EnsureStack(function + ExtraSlots);
         _current.Stack[function + 1] = error;

@@ -6,8 +6,12 @@ public sealed partial class LuaMachine
     /// <summary>The cost in steps of an error that is thrown as an exception, which takes a few microseconds.</summary>
     internal const int ExceptionSteps = 1000;
 
+    /// <summary>A longer message is not built before the run has paid for it.</summary>
+    private const int ShortMessageBytesMax = 1024;
+
     private static readonly LuaString ErrorInHandler = new("error in error handling"u8);
     private static readonly LuaString ErrorField = new("err"u8);
+    private static readonly LuaString UnknownName = new("?"u8);
 
     /// <summary>The source line at which the last error was raised.</summary>
     private int _errorLine;
@@ -91,20 +95,17 @@ public sealed partial class LuaMachine
     /// </summary>
     private LuaException WithLocation(LuaException error)
     {
-        if (error.HasLocation) return error;
+        if (error.Text is not { } text) return error;
         _errorLine = LineOf(1);
-        var message = error.Argument == 0 ? error.Message : DescribeArgument(error);
-        return new LuaException(Join(LocationOf(1), System.Text.Encoding.UTF8.GetBytes(message)));
+        return new LuaException(Join(LocationOf(1), error.Argument == 0 ? text : DescribeArgument(error.Argument, text)));
     }
 
-    private string DescribeArgument(LuaException error)
+    private LuaMessage DescribeArgument(int argument, LuaMessage reason)
     {
-        var argument = error.Argument;
         var name = OperandOfCall() is { } operand ? TopFrame.Closure!.Prototype.NameOf(TopFrame.Pc - 1, operand) : null;
         if (name?.Kind == "method") argument--;
-        return argument == 0
-            ? $"calling '{name?.Name}' on bad self ({error.Message})"
-            : $"bad argument #{argument} to '{name?.Name.ToString() ?? "?"}' ({error.Message})";
+        if (argument == 0) return $"calling '{name?.Name}' on bad self ({reason})";
+        return $"bad argument #{argument} to '{name?.Name ?? UnknownName}' ({reason})";
     }
 
     /// <summary>
@@ -123,8 +124,9 @@ public sealed partial class LuaMachine
     {
         var frame = TopFrame;
         var name = frame.Kind == FrameKind.Lua && operand is { } known ? frame.Closure!.Prototype.NameOf(frame.Pc - 1, known) : null;
-        var description = $"a {value.TypeName} value";
-        return new LuaException($"attempt to {action} {(name is null ? description : $"{name} ({description})")}");
+        return name is { } source
+            ? new LuaException($"attempt to {action} {source.Kind} '{source.Name}' (a {value.TypeName} value)")
+            : new LuaException($"attempt to {action} a {value.TypeName} value");
     }
 
     /// <summary>
@@ -146,6 +148,7 @@ public sealed partial class LuaMachine
     /// <summary>Returns the frame at a stack level. Frames that tail calls have replaced count as levels, but yield null.</summary>
     internal Frame? FrameAt(int level)
     {
+        _meter.Surcharge(Math.Min(level, _current.Depth) / 2);
         for (var i = _current.Depth - 1; i >= 0; i--)
         {
             var frame = _current.Frames[i];
@@ -154,6 +157,22 @@ public sealed partial class LuaMachine
         }
 
         return null;
+    }
+
+    private LuaString Join(LuaString location, LuaMessage message)
+    {
+        var length = message.Measure(cutsQuotes: _meter.IsComplete);
+        if (length <= ShortMessageBytesMax)
+        {
+            var text = new byte[length];
+            message.Write(text, cutsQuotes: _meter.IsComplete);
+            return Join(location, text);
+        }
+
+        var bytes = _meter.NewBytes(location.Length + length);
+        location.Span.CopyTo(bytes);
+        message.Write(bytes.AsSpan(location.Length), cutsQuotes: _meter.IsComplete);
+        return _meter.Wrap(bytes, bytes.Length);
     }
 
     private LuaString Join(LuaString location, ReadOnlySpan<byte> text) =>

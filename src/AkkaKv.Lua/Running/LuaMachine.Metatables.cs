@@ -159,7 +159,7 @@ public sealed partial class LuaMachine
         if (left.Object is LuaTable { Metatable: not null } && right.Object is LuaTable { Metatable: not null })
         {
             var handler = Metamethod(left, MetamethodNames.Equal);
-            if (!handler.IsNil && handler.RawEquals(Metamethod(right, MetamethodNames.Equal)))
+            if (!handler.IsNil && IsSameHandler(handler, Metamethod(right, MetamethodNames.Equal)))
             {
                 CallMetamethod(handler, left, right, new Destination(FirstExtraSlot, 1, Continuation.Test));
                 return;
@@ -219,8 +219,11 @@ public sealed partial class LuaMachine
     internal LuaValue OrderMetamethod(in LuaValue left, in LuaValue right, LuaString name)
     {
         var handler = Metamethod(left, name);
-        return handler.RawEquals(Metamethod(right, name)) ? handler : default;
+        return IsSameHandler(handler, Metamethod(right, name)) ? handler : default;
     }
+
+    /// <summary>A script may store any value as a metamethod, also a long string.</summary>
+    private bool IsSameHandler(in LuaValue left, in LuaValue right) => _meter.IsComplete ? AreEqual(left, right) : left.RawEquals(right);
 
     /// <summary>
     /// Concatenates from right to left, as many operands at a time as possible. A metamethod's result replaces its two operands.
@@ -272,7 +275,8 @@ public sealed partial class LuaMachine
         _meter.ChargeScan(length - first.Length);
         if (parts.Length == 2 || first.Length > length / 2)
         {
-            foreach (ref readonly var part in parts[1..]) first = first.Append(((LuaString)part.Object!).Span, _meter);
+            // The first register receives the result anyway. Meanwhile it keeps the partial result reachable for a count.
+            foreach (ref readonly var part in parts[1..]) parts[0] = first = first.Append(((LuaString)part.Object!).Span, _meter);
             return first;
         }
 
@@ -285,6 +289,6 @@ public sealed partial class LuaMachine
             remaining = remaining[text.Length..];
         }
 
-        return new LuaString(bytes);
+        return _meter.Wrap(bytes, bytes.Length);
     }
 }

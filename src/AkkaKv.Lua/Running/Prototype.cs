@@ -3,6 +3,12 @@ namespace AkkaKv.Lua;
 /// <summary>A compiled function. It is immutable, so any number of runs can share it.</summary>
 internal sealed class Prototype
 {
+    /// <summary>The memory of a prototype with its empty arrays, of an instruction with its line, and of an operand's name.</summary>
+    private const int OwnBytes = 256, InstructionBytes = 12, NameBytes = 24;
+
+    /// <summary>See <see cref="LiveMemory"/>. It changes only for a function that a run has compiled for itself.</summary>
+    public required int Mark { get; set; }
+
     public required Instruction[] Code { get; init; }
 
     public required LuaValue[] Constants { get; init; }
@@ -31,6 +37,18 @@ internal sealed class Prototype
     /// </summary>
     public required bool HasArgumentTable { get; init; }
 
+    public void CountInto(LiveMemory live)
+    {
+        var references = Constants.Length + Functions.Length + Upvalues.Length;
+        live.Add(
+            OwnBytes + ((long)InstructionBytes * Code.Length) + ((long)Meter.ValueBytes * references)
+                + ((long)NameBytes * OperandNames.Length),
+            references + OperandNames.Length);
+        live.Visit(Constants.AsSpan());
+        foreach (var function in Functions) live.Visit(function);
+        foreach (var name in OperandNames) live.Visit(name.Name);
+    }
+
     /// <summary>Returns the source name of an operand, such as <c>local 'x'</c>, or null if it has none.</summary>
     /// <param name="pc">The index of the instruction.</param>
     /// <param name="operand">The operand as it is encoded in the instruction: a register or an RK value.</param>
@@ -56,7 +74,4 @@ internal sealed class Prototype
 /// <summary>Describes an upvalue of a closure: either a register or an upvalue of the enclosing function.</summary>
 internal readonly record struct UpvalueDescriptor(bool IsRegister, int Index);
 
-internal readonly record struct OperandName(int Pc, int Operand, string Kind, LuaString Name)
-{
-    public override string ToString() => $"{Kind} '{Name}'";
-}
+internal readonly record struct OperandName(int Pc, int Operand, string Kind, LuaString Name);
