@@ -89,6 +89,7 @@ internal sealed record Features
         Level = FeatureLevel.V8,
         ChecksReachInOneSelector = true,
         BoundsStreamErrors = true,
+        ChargesAllWork = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -248,6 +249,11 @@ internal sealed record Features
 
     /// <summary>An error quotes only the beginning of a missing consumer group, of its key, and of an unknown option of XCLAIM.</summary>
     public bool BoundsStreamErrors { get; private init; }
+
+    /// <summary>
+    /// Commands pay for all that they visit, and scripts have <see cref="LuaMetering.Complete"/>. Otherwise some of that work is free.
+    /// </summary>
+    public bool ChargesAllWork { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -19,8 +19,9 @@ internal static class TreeRangeRemover
             return new Tree(TreeSplicer.Rebuild(from, parts, fork), bytes - (to.Start - from.Start));
         }
 
+        // A page that stays whole is shared, because it may be one long element.
         Child? front = from.Start == 0 ? null : Child.Of(from.CurrentPage[..from.Start]);
-        Child? back = to.Start == to.CurrentPage.Length ? null : Child.Of(to.CurrentPage[to.Start..]);
+        Child? back = to.Start == to.CurrentPage.Length ? null : Child.Of(to.Start == 0 ? to.CurrentPage : to.CurrentPage[to.Start..]);
         for (var level = from.Depth - 1; level > fork; level--)
         {
             front = FrontOf(from[level], front);

@@ -81,7 +81,12 @@ internal sealed class RandomKey() : Operation(
         var next = x.RandomSeed % KeyValueState.ScanCursors;
 
         // Scan to the end, then once more from the start, because many buckets may be empty or hold only expired keys.
-        for (var ends = 0; items.Count == 0 && ends < 2; ends += next == 0 ? 1 : 0) next = x.Scan(next, 1, items);
+        for (var ends = 0; items.Count == 0 && ends < 2; ends += next == 0 ? 1 : 0)
+        {
+            if (x.Features.ChargesAllWork && x.Budget.IsExceeded) return;
+            next = x.Scan(next, 1, items);
+        }
+
         if (items.Count == 0) x.Reply.Null();
         else x.Reply.Bulk(items[(int)(x.RandomSeed / KeyValueState.ScanCursors % items.Count)].Key);
     }

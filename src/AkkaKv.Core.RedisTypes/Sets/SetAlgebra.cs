@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.RedisTypes.Sets;
@@ -24,6 +26,19 @@ internal static class SetAlgebra
         var work = first.Count;
         foreach (var other in others) work += Math.Min(other.Count, StepsPerLookup * first.Count) + first.Count;
         return work;
+    }
+
+    /// <summary>
+    /// Charges for hashing, comparing and copying the bytes of the members. Returns false after a refusal. A union reads all sets once in
+    /// each round of merges. Any other operation reads no more of a set than the members of the first.
+    /// </summary>
+    public static bool TryChargeMembers(this ref Execution x, scoped ReadOnlySpan<SetValue> sets, bool isUnion)
+    {
+        if (!x.Features.ChargesAllWork) return true;
+        var bytes = 0L;
+        foreach (var set in isUnion ? sets : sets[..1]) bytes += set.Elements.Bytes;
+        var passes = isUnion ? BitOperations.Log2((uint)sets.Length) + 1 : sets.Length;
+        return x.Budget.TryChargeElements(bytes / Limits.ElementBytes * passes);
     }
 
     /// <summary>Returns the members that are in any of the sets.</summary>

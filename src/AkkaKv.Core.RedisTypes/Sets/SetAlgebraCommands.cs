@@ -97,6 +97,7 @@ file static class SetCombiner
 
         // An intersection only needs to iterate over the smallest set.
         if (operation == SetOperator.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
+        if (!x.TryChargeMembers(sets, operation == SetOperator.Union)) return false;
         var areInOthers = operation == SetOperator.Intersection;
         if (operation != SetOperator.Union && x.Features.OrdersSmallCollections && sets[0].Members.IsSequenced)
         {

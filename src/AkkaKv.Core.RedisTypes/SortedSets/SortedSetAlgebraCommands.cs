@@ -128,6 +128,7 @@ file static class SortedSetCombiner
         if (combination != SortedSetOperator.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
         if (!x.Budget.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
+        if (!x.TryChargeMembers([first, .. others], combination == SortedSetOperator.Union)) return false;
         var bytesMax = Math.Min(x.Budget.MemoryLeft, x.Budget.HeapLeft / (combination == SortedSetOperator.Count ? 1 : ScoreIndex.Trees));
         result = combination switch
         {

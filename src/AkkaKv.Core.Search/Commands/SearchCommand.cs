@@ -37,9 +37,11 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
     {
         if (x.Caller is not { } user || !budget.Visit((long)user.KeyPatternCount * definition.Prefixes.Count)) return null;
         var reach = new KeyReach(definition.Prefixes, rights);
+        var comparisons = 0L;
         var isAllowed = x.Features.ChecksReachInOneSelector
-            ? user.Authorize(this, x.Arguments, reach) is null
+            ? user.Authorize(this, x.Arguments, reach, out comparisons) is null
             : LegacyReach.IsAllowed(user, reach);
+        budget.Compare(comparisons);
         return isAllowed ? null : "NOPERM User does not have the required permissions for all keys of the index";
     }
 

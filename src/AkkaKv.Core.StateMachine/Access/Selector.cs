@@ -25,6 +25,9 @@ public sealed record Selector
     /// </summary>
     private const int StepsMax = 4_000_000;
 
+    /// <summary>The work of looking at one rule, in comparisons of a byte.</summary>
+    private const int ComparisonsPerRule = 8;
+
     private const string TooMany = "Too many rules for one user";
 
     /// <summary>The selector that allows nothing.</summary>
@@ -118,20 +121,27 @@ public sealed record Selector
         };
     }
 
-    /// <summary>Returns null if the request is allowed; otherwise the reason for the denial.</summary>
-    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach)
+    /// <summary>Returns null if the request is allowed; otherwise the reason for the denial. Adds its work to a count.</summary>
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach, ref long comparisons)
     {
-        if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments, reach: null) is { } denial) return denial;
+        if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments, reach: null, ref comparisons) is { } denial)
+            return denial;
         var isAllowed = false;
         for (var i = Commands.Length - 1; i >= 0; i--)
         {
+            comparisons += ComparisonsPerRule;
             if (!Commands[i].Matches(command, arguments)) continue;
             isAllowed = Commands[i].IsAllowed;
             break;
         }
 
         if (!isAllowed && !command.Is(CommandFlags.NoAuth)) return new(DenialKind.Command, command.Name);
-        return AuthorizeKeys(command, arguments) ?? AuthorizeReach(reach) ?? AuthorizeChannels(command, arguments);
+        var (keySteps, channelSteps) = (StepsMax, StepsMax);
+        var result = AuthorizeKeys(command, arguments, ref keySteps) ?? AuthorizeReach(reach)
+            ?? AuthorizeChannels(command, arguments, ref channelSteps);
+        var passes = 1L + (reach?.Prefixes.Count ?? 0);
+        comparisons += (2L * StepsMax) - keySteps - channelSteps + (ComparisonsPerRule * passes * Keys.Length);
+        return result;
     }
 
     /// <summary>
@@ -175,10 +185,10 @@ public sealed record Selector
         return false;
     }
 
-    private Denial? AuthorizeKeys(CommandSpec command, RequestArguments arguments)
+    private Denial? AuthorizeKeys(CommandSpec command, RequestArguments arguments, ref int steps)
     {
         if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyRights.Both)) return null;
-        var (steps, all) = (StepsMax, command.PermissionsIn(arguments));
+        var all = command.PermissionsIn(arguments);
         var first = command.Keys.FirstIn(arguments);
         var last = command.Keys.LastIn(arguments);
         var target = command.Keys.DestinationIn(arguments);
@@ -204,10 +214,9 @@ public sealed record Selector
         return null;
     }
 
-    private Denial? AuthorizeChannels(CommandSpec command, RequestArguments arguments)
+    private Denial? AuthorizeChannels(CommandSpec command, RequestArguments arguments, ref int steps)
     {
         if (command.Channels == ChannelUse.None || AllowsAllChannels) return null;
-        var steps = StepsMax;
         var last = command.Channels == ChannelUse.First ? 1 : arguments.Count - 1;
         for (var i = 1; i <= last && i < arguments.Count; i++)
         {

@@ -108,13 +108,18 @@ public sealed record User(string Name)
     /// <param name="command">The command.</param>
     /// <param name="arguments">The arguments.</param>
     /// <param name="reach">The keys that the request reaches without naming them; null if there are none.</param>
-    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach)
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach) =>
+        Authorize(command, arguments, reach, out _);
+
+    /// <summary>Also returns the work of the check, in comparisons of a byte, so that a command in the log can be charged for it.</summary>
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments, KeyReach? reach, out long comparisons)
     {
+        comparisons = 0;
         if (IsUnrestricted) return null;
         Denial? denial = null;
         foreach (var selector in Selectors)
         {
-            if (selector.Authorize(command, arguments, reach) is not { } selectorDenial) return null;
+            if (selector.Authorize(command, arguments, reach, ref comparisons) is not { } selectorDenial) return null;
             if (denial is null || denial.Kind < selectorDenial.Kind) denial = selectorDenial;
         }
 

@@ -16,9 +16,10 @@ internal sealed partial class ArgumentTemplate
     public ArgumentTemplate(string pattern) =>
         _generate = ParseSequence(new Queue<string>(Token().Matches(pattern).Select(match => match.Value)));
 
-    public List<string> Generate(Random random)
+    /// <param name="change">Receives the name of a pool and a value that was drawn from it, and returns the argument.</param>
+    public List<string> Generate(Random random, Func<string, string, string>? change = null)
     {
-        var draft = new Draft(random);
+        var draft = new Draft(random, change ?? (static (_, value) => value));
         _generate(draft);
         return draft.Arguments;
     }
@@ -33,7 +34,8 @@ internal sealed partial class ArgumentTemplate
     private static Action<Draft> ParseItem(Queue<string> tokens)
     {
         var token = tokens.Dequeue();
-        if (token is ['<', .. var pool, '>']) return draft => draft.Arguments.AddRange(Values.Draw(pool, draft.Random));
+        if (token is ['<', .. var pool, '>'])
+            return draft => draft.Arguments.AddRange(Values.Draw(pool, draft.Random).Select(value => draft.Change(pool, value)));
         if (token[^1] is not ('(' or '[' or '{')) return draft => draft.Arguments.Add(token);
 
         List<Action<Draft>> alternatives = [ParseSequence(tokens)];
@@ -63,7 +65,7 @@ internal sealed partial class ArgumentTemplate
     [GeneratedRegex(@"[+*#=&]?\(|[\[\]{}|)]|[^\s\[\]{}|()]+")]
     private static partial Regex Token();
 
-    private sealed record Draft(Random Random)
+    private sealed record Draft(Random Random, Func<string, string, string> Change)
     {
         public List<string> Arguments { get; } = [];
 

@@ -33,7 +33,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
     private static readonly string[] UserRules =
         ["on", "off", "nopass", "resetpass", "reset", "clearselectors", "#" + User.HashOf("a"u8), "#" + User.HashOf("b"u8)];
 
-    private static readonly List<CommandGroup> Groups = ReadGroups();
+    public static readonly List<CommandGroup> Groups = ReadGroups();
 
     private readonly Queue<string[]> _setup = [];
     private ArgumentTemplate[] _templates = [];

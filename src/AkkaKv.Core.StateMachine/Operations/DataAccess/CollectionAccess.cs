@@ -63,6 +63,12 @@ internal static class CollectionAccess
     {
         if (elements == 0) return;
         x.Budget.ChargeBytes(elements * Limits.ElementWriteBytes);
+        if (x.Features.ChargesAllWork && target.Item is CollectionItem { Index: SortedOrder or FieldExpiryIndex } old)
+        {
+            // The second tree has each name too, so a name is copied to find it there, even if it is only removed.
+            x.Budget.ChargeBytes(x.InputBytes + Math.Max(0, old.Elements.Bytes - value.Elements.Bytes));
+        }
+
         if (!value.IsEmpty)
         {
             if (x.Log.Databases.UndoLog.IsRecording) copiedBytes ??= x.Operation!.WritesAtEnds ? 0 : x.CopiedBytesOf(target.Item, elements);

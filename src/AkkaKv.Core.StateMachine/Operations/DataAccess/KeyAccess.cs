@@ -11,6 +11,9 @@ internal static class KeyAccess
     /// <summary>The number of empty partitions that a scan passes for the cost of one element.</summary>
     private const int PartitionsPerElement = 16;
 
+    /// <summary>The work of finding a key's record, which is rarely in the CPU's cache, and of copying the key.</summary>
+    private const int VisitedKeyBytes = 64;
+
     /// <summary>Sets a key to the value of an item, which may be the key's own. An expiry in the past removes the key.</summary>
     public static void Write(this scoped ref Execution x, scoped in WriteTarget target, Item source, long expireAt)
     {
@@ -56,10 +59,15 @@ internal static class KeyAccess
         : 0;
 
     /// <summary>Returns the next batch of keys without their values, see <see cref="KeyValueState.Scan"/>.</summary>
+    /// <param name="into">An empty list.</param>
     /// <param name="keyBytesMax">The batch ends early once its keys are this long together.</param>
     public static long Scan(this scoped ref Execution x, long cursor, int count, List<Item> into, long keyBytesMax = long.MaxValue)
     {
-        var next = x.State!.TableOf(x.Database)?.Scan(cursor, count, x.State.ExpiryTime, into, keyBytesMax: keyBytesMax) ?? 0;
+        // A scan pays for the keys that it visits, so the expired ones are left out only afterwards.
+        var next = x.State!.TableOf(x.Database)?.Scan(cursor, count, timestamp: 0, into, keyBytesMax: keyBytesMax) ?? 0;
+        if (x.Features.ChargesAllWork) x.Budget.ChargeBytes(into.Sum(static item => (long)VisitedKeyBytes + item.Key.Length));
+        var expiryTime = x.State.ExpiryTime;
+        into.RemoveAll(item => item.IsExpired(expiryTime));
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
         x.Budget.ChargeElements(into.Count + (Math.Max(0, passed) / PartitionsPerElement));
         if (x.Shard is { Leftover.IsEmpty: false } shard) into.RemoveAll(item => shard.IsLeftover(item.Key));

@@ -90,7 +90,7 @@ internal readonly ref struct LibraryRecord
         {
             list.Write([(byte)function.Flags]);
             Put(list, function.Name);
-            Put(list, function.Description);
+            Put(list, function.Description?.ToString());
         }
 
         var record = new ArrayBufferWriter<byte>();

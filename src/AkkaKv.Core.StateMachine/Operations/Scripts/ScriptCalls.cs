@@ -12,6 +12,9 @@ internal sealed class ScriptCalls
     /// <summary>The fixed cost of a call in script steps, in addition to the command's own work.</summary>
     private const int StepsPerCall = 80;
 
+    /// <summary>The comparisons of an ACL check that take as long as one script step.</summary>
+    private const int ComparisonsPerStep = 2;
+
     /// <summary>The memory of one buffered event, without its key.</summary>
     private const int EventBytes = 64;
 
@@ -84,8 +87,8 @@ internal sealed class ScriptCalls
         var arguments = new RequestArguments(_data, _ranges.AsSpan(0, call.Count));
         var command = Find(arguments);
         var work = 0L;
-        if (Context.Caller is { } caller) call.Work((long)length / 16 * caller.KeyPatternCount);
-        if (Validate(command, arguments) is { } error)
+        ChargeLegacyAuthorization(call, length);
+        if (Validate(call, command, arguments) is { } error)
         {
             _reply.Error(error);
         }
@@ -131,8 +134,8 @@ internal sealed class ScriptCalls
         var arguments = new RequestArguments(_data, _ranges.AsSpan(0, call.Count));
         if (Find(arguments) is not { } command || (command is ConnectionCommand && command.Is(CommandFlags.NoScript))) return null;
         if (Context.Caller is not { } caller) return true;
-        call.Work((long)length / 16 * caller.KeyPatternCount);
-        return FindDenial(caller, command, arguments) is null;
+        ChargeLegacyAuthorization(call, length);
+        return FindDenial(call, caller, command, arguments) is null;
     }
 
     private void ReleaseBuffers()
@@ -151,16 +154,26 @@ internal sealed class ScriptCalls
             : ConnectionCommand.Find(arguments, Context.ClusterFeatures);
 
     /// <summary>A script cannot read the change stream, and a command on an index checks its own reach.</summary>
-    private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
-        caller.Authorize(command, command.ToAuthorize(Context.Features, arguments), reach: null)?.ToError(caller.Name);
+    private string? FindDenial(in LuaCall call, User caller, CommandSpec command, RequestArguments arguments)
+    {
+        var denial = caller.Authorize(command, command.ToAuthorize(Context.Features, arguments), reach: null, out var comparisons);
+        if (Context.Features.ChargesAllWork) call.Work(comparisons / ComparisonsPerStep);
+        return denial?.ToError(caller.Name);
+    }
 
-    private string? Validate(CommandSpec? command, RequestArguments arguments)
+    /// <summary>Below level 8 a check is charged by an estimate, which misses command rules and patterns that backtrack.</summary>
+    private void ChargeLegacyAuthorization(in LuaCall call, int argumentBytes)
+    {
+        if (Context.Caller is { } caller && !Context.Features.ChargesAllWork) call.Work((long)argumentBytes / 16 * caller.KeyPatternCount);
+    }
+
+    private string? Validate(in LuaCall call, CommandSpec? command, RequestArguments arguments)
     {
         if (command is null) return "ERR Unknown Redis command called from script";
         if (command.Is(CommandFlags.Internal | CommandFlags.Composed | CommandFlags.NoScript))
             return "ERR This Redis command is not allowed from script";
         if (!command.Accepts(arguments.Count)) return WrongNumberOfArguments;
-        if (Context.Caller is { } caller && FindDenial(caller, command, arguments) is { } denial) return denial;
+        if (Context.Caller is { } caller && FindDenial(call, caller, command, arguments) is { } denial) return denial;
         if (_onlyReads && command.Is(CommandFlags.Write | CommandFlags.PubSub))
             return "ERR Write commands are not allowed from read-only scripts.";
         if (Slots.Check(command, arguments) is { } foreign) return foreign;
@@ -188,8 +201,9 @@ internal sealed class ScriptCalls
         for (var tries = 0; tries < Context.Keys.Count; tries++)
         {
             _nextKey = _nextKey + 1 < Context.Keys.Count ? _nextKey + 1 : 0;
-            if (Context.Keys[_nextKey].Span.SequenceEqual(key)) return true;
-            call.Work(1);
+            var declared = Context.Keys[_nextKey].Span;
+            if (declared.SequenceEqual(key)) return true;
+            call.Work(Context.Features.ChargesAllWork && declared.Length == key.Length ? 1 + (key.Length / 64) : 1);
         }
 
         return false;

@@ -13,6 +13,9 @@ internal sealed class ScriptEngine
     /// <summary>The memory of an argument as a string in a table, without its bytes.</summary>
     private const int ArgumentBytes = 88;
 
+    /// <summary>The memory for each byte of a description on its way into a record. An invalid byte is stored as three.</summary>
+    private const int DescriptionBytes = 16;
+
     /// <summary>The values of a script that has allocated less stay until the next script begins.</summary>
     private const int RetainedBytesMax = 64 * 1024;
 
@@ -108,13 +111,20 @@ internal sealed class ScriptEngine
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
         x.Budget.ChargeBytes(outcome.Steps * WorkPerStep);
         Release(x, outcome);
-        if (outcome.IsReturned && functions.Count > 0) return functions;
+        if (outcome.IsReturned && functions.Count > 0) return TryAdmitDescriptions(ref x, functions) ? functions : null;
         if (outcome.Status == LuaStatus.OutOfMemory && outcome.Bytes >= HeapForValues(x)) x.Budget.RefuseForMemory();
         if (!x.Budget.TryFit(ScriptReplies.BytesOfText(outcome))) return null;
         x.Reply.Error(outcome.IsReturned
             ? "ERR No functions registered"
             : $"ERR Error registering functions: {ScriptReplies.TextOf(outcome)}");
         return null;
+    }
+
+    /// <summary>Any number of functions can share one description, but the library's record has a copy for each.</summary>
+    private static bool TryAdmitDescriptions(ref Execution x, List<RegisteredFunction> functions)
+    {
+        var bytes = DescriptionBytes * functions.Sum(static function => (long)(function.Description?.Length ?? 0));
+        return !x.Features.ChargesAllWork || x.Budget.TryAdmit(bytes / Limits.ElementWorkBytes, bytes);
     }
 
     private static void Refuse(ref Execution x, in AtomicScope scope, string error)
@@ -139,7 +149,8 @@ internal sealed class ScriptEngine
         var work = Math.Min(x.Budget.WorkLeft, x.Budget.AtomicWorkMax);
         var bytes = Math.Clamp(HeapForValues(x), 0, x.Budget.Large is { } large ? large.Limits.MemoryBytes : work);
         _calls.HeldBytes = x.Budget.HeldBytes;
-        _machine.Limit(new LuaLimits(work / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
+        var metering = x.Features.ChargesAllWork ? LuaMetering.Complete : LuaMetering.Basic;
+        _machine.Limit(new LuaLimits(work / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x), Metering = metering });
     }
 
     /// <summary>Replies with the result of a script, or rolls the script back if it exceeded its budget.</summary>

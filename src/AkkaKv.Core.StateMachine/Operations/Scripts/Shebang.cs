@@ -71,7 +71,7 @@ internal static class FunctionFlags
 internal static class FunctionName
 {
     /// <summary>The maximum length in bytes.</summary>
-    private const int LengthMax = 200;
+    public const int LengthMax = 200;
 
     public static string? Check(ReadOnlySpan<char> name)
     {
