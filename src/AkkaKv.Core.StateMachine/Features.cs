@@ -90,6 +90,7 @@ internal sealed record Features
         ChecksReachInOneSelector = true,
         BoundsStreamErrors = true,
         ChargesAllWork = true,
+        LimitsIndexingByHeap = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -254,6 +255,9 @@ internal sealed record Features
     /// Commands pay for all that they visit, and scripts have <see cref="LuaMetering.Complete"/>. Otherwise some of that work is free.
     /// </summary>
     public bool ChargesAllWork { get; private init; }
+
+    /// <summary>The <see cref="State.DocumentMemory"/> follows from the logged limits, instead of being fixed.</summary>
+    public bool LimitsIndexingByHeap { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

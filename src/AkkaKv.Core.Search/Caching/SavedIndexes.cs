@@ -151,7 +151,8 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         var isSaved = false;
         TryFinish(() =>
         {
-            if (index.Listed?.Index != listed.Index || index.Content is not { } content) return;
+            // A file must hold under any limit on the memory for a document.
+            if (index.Listed?.Index != listed.Index || index.Content is not { DependsOnMemory: false } content) return;
             var next = new IndexSummary(content.Documents.Count, content.LastId, content.HeapBytes, applied.Value);
             if (next.Bytes > spareBytes || !IsWanted() || All.GetValueOrDefault(name)?.IsOutdatedBy(content, applied) == false) return;
             summary = next;

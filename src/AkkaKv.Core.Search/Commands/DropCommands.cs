@@ -82,7 +82,10 @@ internal abstract class DropCommand(int code, string line, string summary)
 
         // Only the addresses are kept, so that a store that is full of small documents can be emptied.
         var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Features.ChargesTemporaryMemory);
-        foreach (var item in index?.Content is { } content ? Find(table, content, budget) : StagedIndexes.Find(table, definition, budget))
+        var found = index?.Content is { } content
+            ? Find(table, content, budget)
+            : StagedIndexes.Find(table, definition, budget, x.Log.DocumentBytesMax);
+        foreach (var item in found)
         {
             documents.Add(item.Location.Address);
             if (isLegacy) budget.Allocate(HeapSize.OfBytes(item.Key.Length));

@@ -65,6 +65,9 @@ internal sealed class IndexContent(IndexDefinition definition)
 
     public long LastId { get; set; }
 
+    /// <summary>True once a document has needed so much that another <see cref="DocumentMemory"/> might give other contents.</summary>
+    public bool DependsOnMemory { get; set; }
+
     /// <summary>The same object in all versions of these contents, in which an id therefore means the same document.</summary>
     public object Lineage { get; } = new();
 

@@ -20,7 +20,7 @@ internal static class StagedIndexes
     }
 
     /// <summary>Returns the documents that an index on a staged table would hold. The cost ignores their order.</summary>
-    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget, int memoryBytesMax)
     {
         var values = new DocumentValues();
         foreach (var item in CandidatesIn(table, definition, budget))
@@ -28,7 +28,7 @@ internal static class StagedIndexes
             var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
 
             // A read that is cut short has done more work than is left, even after rounding.
-            var isIndexed = values.Read(definition, document, budget.ElementsLeft + 2) is null && !values.IsFilteredOut;
+            var isIndexed = values.Read(definition, document, budget.ElementsLeft + 2, memoryBytesMax) is null && !values.IsFilteredOut;
             if (budget.Visit(values.Work) && isIndexed) yield return item;
         }
     }

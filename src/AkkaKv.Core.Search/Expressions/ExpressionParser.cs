@@ -40,7 +40,7 @@ internal ref struct ExpressionParser
     private const int ComparisonPrecedence = 3;
 
     /// <summary>An operator comes before those that are its prefix.</summary>
-    private static readonly (string Text, Operator Operator, int Precedence)[] Binary =
+    public static readonly (string Text, Operator Operator, int Precedence)[] Binary =
     [
         ("||", Operator.Or, 1), ("&&", Operator.And, 2),
         ("==", Operator.Equal, 3), ("!=", Operator.NotEqual, 3), ("<=", Operator.LessOrEqual, 3), (">=", Operator.GreaterOrEqual, 3),

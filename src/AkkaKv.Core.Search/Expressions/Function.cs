@@ -22,6 +22,8 @@ internal sealed record Function(string Name, string Parameters, int Cost, Functi
         .. NumberFunctions.All, .. TextFunctions.All, .. TimeFunctions.All,
     ];
 
+    public static IEnumerable<Function> All => [.. Basic, .. ConversionFunctions.All];
+
     public int ArgumentsMin { get; init; } = Parameters.Length;
 
     public int ArgumentsMax { get; init; } = Parameters.Length;

@@ -123,8 +123,9 @@ internal sealed class DocumentUpdate(IndexContent content, IIndexWriter writer, 
         _scratch = workspace.RentScratch();
         _field = -1;
         _change = 0;
-        if (_id != 0) Invariant.Holds(Before.Read(Definition, before!, Limit.Work) is null || Before.IsCutShort);
-        failure = after is null || Before.IsCutShort ? null : After.Read(Definition, after, Limit.Work);
+        if (_id != 0) Invariant.Holds(Before.ReadIndexed(Definition, before!, Limit.Work) is null || Before.IsCutShort);
+        failure = after is null || Before.IsCutShort ? null : After.Read(Definition, after, Limit.Work, Limit.MemoryBytes);
+        content.DependsOnMemory |= After.PeakBytes > DocumentMemory.BytesMin;
         _unread = Before.IsCutShort || After.IsCutShort ? (before, after) : null;
         if (_unread is null)
         {

@@ -32,6 +32,9 @@ internal sealed class DocumentValues
     /// <summary>The work of the last read, in elements.</summary>
     public long Work { get; private set; }
 
+    /// <summary>The temporary memory of the last read.</summary>
+    public long PeakBytes { get; private set; }
+
     /// <summary>True if the last read has stopped at a limit below <see cref="WorkMax"/>, so that its result means nothing.</summary>
     public bool IsCutShort { get; private set; }
 
@@ -66,15 +69,16 @@ internal sealed class DocumentValues
     {
         _fields.Clear();
         ForeignStemmer = null;
-        (Work, IsCutShort) = (0, false);
+        (Work, PeakBytes, IsCutShort) = (0, 0, false);
         if (_values.Capacity > RetainedBytesMax) _values = new ArrayBufferWriter<byte>();
         else _values.ResetWrittenCount();
     }
 
     /// <summary>Reads a document. Returns null, or the reason why it cannot be indexed; no field has values then.</summary>
-    public string? Read(IndexDefinition definition, CollectionItem document, long workMax)
+    /// <param name="memoryBytesMax">The <see cref="DocumentMemory"/>.</param>
+    public string? Read(IndexDefinition definition, CollectionItem document, long workMax, int memoryBytesMax)
     {
-        var budget = Begin(Math.Min(workMax, WorkMax));
+        var budget = Begin(Math.Min(workMax, WorkMax), memoryBytesMax);
         var isAccepted = definition.Filter is { } filter ? filter.Accepts(document, budget) : true;
         IsFilteredOut = isAccepted == false;
         var problem = isAccepted is null ? "the FILTER needs too much work"
@@ -82,23 +86,31 @@ internal sealed class DocumentValues
             : AddFields(definition, document, static field => !field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable), budget);
         Score = ScoreOf(definition, document, budget);
         ForeignStemmer = ForeignStemmerOf(definition, document, budget);
+
+        // Even a score or a language that lacks memory fails the document, so that a higher limit reads every indexed one alike.
+        if (budget.PeakBytes > memoryBytesMax && memoryBytesMax < DocumentMemory.BytesMax)
+            (problem, IsFilteredOut) = ($"reading it takes more than the {memoryBytesMax} bytes that the heaps allow", false);
         End(problem, budget);
         IsCutShort = budget is { IsExhausted: true, ElementsLeft: 0 } && workMax < WorkMax;
         return problem;
     }
 
+    /// <summary>Like <see cref="Read"/>, for a document that is in the index. It takes no more memory than it did before.</summary>
+    public string? ReadIndexed(IndexDefinition definition, CollectionItem document, long workMax) =>
+        Read(definition, document, workMax, DocumentMemory.BytesMax);
+
     /// <summary>Reads some fields of an indexed document, without evaluating the filter and the score.</summary>
     public void ReadFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted)
     {
-        var budget = Begin(WorkMax);
+        var budget = Begin(WorkMax, DocumentMemory.BytesMax);
         End(AddFields(definition, document, isWanted, budget), budget);
     }
 
-    private WorkBudget Begin(long workMax)
+    private WorkBudget Begin(long workMax, int memoryBytesMax)
     {
         Clear();
         (IsFilteredOut, Score) = (false, 0);
-        return new WorkBudget(workMax, Limits.OrdinaryMemoryBytesMax);
+        return new WorkBudget(workMax, memoryBytesMax);
     }
 
     private string? AddFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted, WorkBudget budget)
@@ -121,7 +133,7 @@ internal sealed class DocumentValues
     {
         var work = budget.Elements + (_values.WrittenCount / 8) + (16L * _fields.Count);
         if (problem is not null) Clear();
-        Work = work;
+        (Work, PeakBytes) = (work, budget.PeakBytes);
     }
 
     private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget) =>
@@ -139,7 +151,7 @@ internal sealed class DocumentValues
 
     private static bool TryGetText(CollectionItem document, DocumentPath path, WorkBudget budget, out ReadOnlySpan<byte> text)
     {
-        var step = budget.NewStep(path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax);
+        var step = budget.NewStep(path.WorkMaxIn(document));
         var isFound = DocumentParts.TryGet(document, path, listsMatches: false, step, out var part);
         text = part.GetValueOrDefault().Span;
         return budget.Absorb(step) && isFound && !step.IsExhausted;
@@ -174,7 +186,7 @@ internal sealed class DocumentValues
         if (field.Path.WorkPerByte == 0) return ReadJson(field, new JsonTree(document.Elements, budget), out isPresent);
 
         // The path may also match one value many times.
-        var (step, start) = (budget.NewStep(field.Path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax), _values.WrittenCount);
+        var (step, start) = (budget.NewStep(field.Path.WorkMaxIn(document)), _values.WrittenCount);
         var problem = ReadJson(field, new JsonTree(document.Elements, step), out isPresent);
         var isAffordable = budget.Absorb(step) && !step.IsExhausted
             && IndexReader.IndexingCost * (long)(_values.WrittenCount - start) <= field.Path.WorkMaxIn(document);

@@ -177,6 +177,18 @@ internal class IndexMaintainer : DerivedState
         _limits = (state, heap, limit, smallest, _usage.MemoryBytes);
         Readers.CountIn(heap);
         UpdateRoom();
+
+        // A server that has loaded its state builds indexes before it applies an entry.
+        SetDocumentMemory(DocumentMemory.Of(state.Features, state.MemoryLimits));
+    }
+
+    /// <summary>An index whose contents may depend on the limit is built again, so that it equals one that is built from nothing.</summary>
+    public override void SetDocumentMemory(int bytes)
+    {
+        if (bytes == Reading.MemoryBytes) return;
+        Reading.MemoryBytes = bytes;
+        foreach (var listed in Catalog.All)
+            if (listed.Index.Content.DependsOnMemory) Discard(listed.Index);
     }
 
     public override void Reset()

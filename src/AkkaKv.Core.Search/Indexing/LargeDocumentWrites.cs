@@ -79,7 +79,7 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
                 var before = (CollectionItem?)original?.Pin();
 
                 // A command that was rolled back as too large is submitted again. A worst-case debt would then exceed its budget.
-                if (Compare(index.Definition, before, current, workMax / 4, ref work) is { } change) weight += change;
+                if (Compare(index, before, current, workMax / 4, ref work) is { } change) weight += change;
                 else if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
                 else work = long.MaxValue;
                 if (work > workMax) return WorstWeight + (workMax / IndexReader.IndexingCost);
@@ -103,10 +103,11 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
 
     /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
     /// <returns>Null if a version takes more than <paramref name="readingMax"/> to read.</returns>
-    private long? Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, long readingMax, ref long work)
+    private long? Compare(LiveIndex index, CollectionItem? before, CollectionItem? after, long readingMax, ref long work)
     {
-        if (before?.Type == definition.KeyType) _before.Read(definition, before, readingMax);
-        if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, readingMax);
+        var (definition, bytesMax) = (index.Definition, index.DocumentBytesMax);
+        if (before?.Type == definition.KeyType) _before.Read(definition, before, readingMax, bytesMax);
+        if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, readingMax, bytesMax);
         long? weight = _before.IsCutShort || _after.IsCutShort ? null
             : _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after)
             : 0;

@@ -85,6 +85,9 @@ internal sealed class LiveIndex
 
     public KeyComparer Comparer => _workspace.Comparer;
 
+    /// <inheritdoc cref="ReadingLimit.MemoryBytes"/>
+    public int DocumentBytesMax => _workspace.Reading.MemoryBytes;
+
     /// <summary>The writer's version, which is consistent only if the index is built and has no backlog.</summary>
     public IndexContent Content { get; private set; }
 

@@ -136,19 +136,19 @@ internal sealed class IndexReader
     private IndexContent WithoutExpiredFields(long hashes)
     {
         // All of it is charged first, so that a query which cannot afford it is refused quickly.
-        var (before, after) = (new DocumentValues(), new DocumentValues());
+        var (before, after, bytesMax) = (new DocumentValues(), new DocumentValues(), _snapshot.Listed!.Index.DocumentBytesMax);
         foreach (var (stored, live) in ExpiringHashes(hashes))
         {
             if (!Budget.Visit((16 * SeekCost) + (IndexingCost * _snapshot.Listed!.Index.Weight.OfReading(stored.Elements.Bytes)))) break;
-            before.Read(Definition, stored, DocumentValues.WorkMax);
+            before.ReadIndexed(Definition, stored, DocumentValues.WorkMax);
             if (live is null) after.Clear();
-            else after.Read(Definition, live, DocumentValues.WorkMax);
+            else after.Read(Definition, live, DocumentValues.WorkMax, bytesMax);
             Budget.Visit(IndexingCost * IndexingWeight.WorstOfChange(Definition, before, after));
         }
 
         if (Budget.IsExhausted) return Content;
         var (content, work) = (Content.Clone(), long.MaxValue);
-        var workspace = new IndexWorkspace(Comparer, new PagePool()) { BytesMax = ScratchBytesMax };
+        var workspace = new IndexWorkspace(Comparer, new PagePool()) { BytesMax = ScratchBytesMax, Reading = { MemoryBytes = bytesMax } };
         var update = new DocumentUpdate(content, new DirectWriter(content, writer: null), workspace);
         foreach (var (stored, live) in ExpiringHashes(hashes))
         {

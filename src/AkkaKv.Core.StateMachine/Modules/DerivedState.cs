@@ -50,6 +50,11 @@ internal class DerivedState
     /// <summary>Returns true if a query in the next entry would take too long for the replica's thread.</summary>
     public virtual bool DelaysQueriesIn(Entry entry) => false;
 
+    /// <summary>Sets the <see cref="DocumentMemory"/>. It is called before each entry.</summary>
+    public virtual void SetDocumentMemory(int bytes)
+    {
+    }
+
     /// <summary>Sets the memory that may be used.</summary>
     /// <param name="smallest">The smallest heap of all servers.</param>
     public virtual void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)

@@ -204,6 +204,7 @@ public sealed partial class KeyValueState
         Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
         BeginWrite();
+        Derived.SetDocumentMemory(Context.DocumentBytesMax = DocumentMemory.Of(Features, MemoryLimits));
         Derived.BeginEntry(entry, isOffThread);
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);

@@ -85,6 +85,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         }
     } = MemoryAllowance.Unlimited;
 
+    /// <summary>The <see cref="DocumentMemory"/> as of the start of the current entry.</summary>
+    public int DocumentBytesMax { get; set; } = DocumentMemory.BytesMax;
+
     public LoadBudget Loads { get; private init; } = databases.Loads;
 
     /// <summary>The most that the heaps have for the changes and the reply of the current command.</summary>
@@ -123,5 +126,6 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         Timestamp = Timestamp,
         Features = Features,
         Allowance = Allowance,
+        DocumentBytesMax = DocumentBytesMax,
     };
 }

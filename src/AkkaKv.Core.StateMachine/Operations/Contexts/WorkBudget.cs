@@ -20,13 +20,14 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     private readonly long _workMax = Math.Min(elementsMax, long.MaxValue / Limits.ElementBytes) * Limits.ElementBytes;
     private readonly long _memoryBytesMax = Math.Min(memoryBytesMax, Array.MaxLength);
 
-    /// <summary>The budget that has created this one with <see cref="NewStep"/>, or null.</summary>
+    /// <summary>The budget that has created this one with <see cref="NewStep(long, long)"/>, or null.</summary>
     private WorkBudget? _parent;
 
     private Action? _poll;
     private long _pollAt = long.MaxValue;
     private long _work;
     private long _memoryBytes;
+    private long _stepBytes;
     private long _inTurnBytes;
     private long _heapBytesMax = long.MaxValue;
     private int _overhead = 1;
@@ -41,6 +42,9 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
 
     /// <summary>The memory so far, with all that only the heap limits.</summary>
     public long HeapBytes { get; private set; }
+
+    /// <summary>The highest <see cref="MemoryBytes"/> of this budget and of the steps that it has absorbed.</summary>
+    public long PeakBytes => Math.Max(_memoryBytes, _stepBytes);
 
     public bool IsExhausted { get; private set; }
 
@@ -93,8 +97,15 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
     public WorkBudget NewStep(long elements, long memoryBytes) => new(Math.Min(ElementsLeft, elements), memoryBytes) { _parent = this };
 
+    /// <summary>Like the other overload, for a step whose memory is let go before the next one begins.</summary>
+    public WorkBudget NewStep(long elements) => NewStep(elements, _memoryBytesMax);
+
     /// <summary>Charges for the work of a step. That exhausts this budget if the step has ended for lack of what was left here.</summary>
-    public bool Absorb(WorkBudget step) => Visit(step.Elements + (step.IsExhausted ? 1 : 0));
+    public bool Absorb(WorkBudget step)
+    {
+        _stepBytes = Math.Max(_stepBytes, step.PeakBytes);
+        return Visit(step.Elements + (step.IsExhausted ? 1 : 0));
+    }
 
     /// <summary>Hides where an exhausted budget ran out, for a command whose order of work differs between servers.</summary>
     public void ForgetCause()
