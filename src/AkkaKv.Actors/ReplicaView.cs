@@ -21,6 +21,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private volatile ReplicationThread? _thread;
     private volatile bool _isDraining;
     private volatile bool _isSnapshotUnreadable;
+    private volatile Blockage? _blockage;
 
     /// <inheritdoc/>
     public ILocalReads Reads => Current.Reads;
@@ -33,6 +34,8 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
             var status = Current.Status;
             if (_isSnapshotUnreadable)
                 status = status with { IsSnapshotUnreadable = true };
+            if (_blockage is { } blockage)
+                status = status with { Blockage = blockage };
             return status.Ready && _isDraining ? status with { Ready = false } : status;
         }
     }
@@ -58,6 +61,19 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     internal bool HasReplica => _replica is not null;
 
     internal OutOfMemoryReport OutOfMemory { get; } = new();
+
+    /// <summary>The state of the running replica; null if there is none.</summary>
+    internal KeyValueState? ReplicaState => _replica?.State;
+
+    /// <inheritdoc cref="ReplicaStatus.Blockage"/>
+    internal Blockage? Blockage
+    {
+        get => _blockage;
+        set => _blockage = value;
+    }
+
+    /// <summary>Names the step at which an unexpected exception has ended the replica, and the way out; null if there is none.</summary>
+    internal string? FailureAdvice { get; private set; }
 
     /// <inheritdoc cref="ReplicaStatus.IsSnapshotUnreadable"/>
     internal bool IsSnapshotUnreadable
@@ -101,7 +117,17 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     internal void Watch(ReplicationThread thread) => _thread = thread;
 
     /// <inheritdoc cref="OutOfMemoryReport.Write"/>
-    internal ReadOnlySpan<byte> DescribeOutOfMemory() => OutOfMemory.Write(_replica?.State);
+    internal ReadOnlySpan<byte> DescribeOutOfMemory() => OutOfMemory.Write(ReplicaState);
+
+    /// <summary>Sets <see cref="FailureAdvice"/>. Call it before <see cref="Clear"/>.</summary>
+    internal void OnFailure(Exception reason)
+    {
+        var isExplained = reason is OutOfMemoryException or IOException or DamagedDataException or StorageFailureException
+            or StorageRefusedException or SoftwareTooOldException;
+        FailureAdvice = !isExplained && ReplicaState?.Running is { IsAvoidable: true } step
+            ? $"The server was {StepAdvice.Describe(step)}. Start it again. {OutOfMemory.Advice.AfterFailure(step)}"
+            : null;
+    }
 
     internal void Set(Replica replica, LogWriter writer, StorageMeter storage)
     {

@@ -87,6 +87,9 @@ internal sealed record ReplicationSettings
     /// <summary>The operator allows this replica to be repaired although builds differ (rule R25).</summary>
     public bool RepairAcrossBuilds { get; init; }
 
+    /// <inheritdoc cref="Modules.DerivedState.IsPaused"/>
+    public bool PausesIndexing { get; init; }
+
     /// <summary>The histograms that record write latency.</summary>
     public WriteTimes Times { get; init; } = new();
 

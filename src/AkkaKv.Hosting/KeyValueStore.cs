@@ -79,6 +79,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             PeerCertificate = new PeerCertificate(Certificate!, Peers);
         View = new ReplicaView(options.Self.Ordinal);
         View.OutOfMemory.Heap = Heap;
+        View.OutOfMemory.Advice = StepReporter.AdviceFor(options);
         View.Changes.Add(_watches);
         Startup = new StartupGate(View, options.StartupTimeout);
         _values = new ValueCommands(new LocalClient(Startup, options, View).CallAsync);
@@ -276,6 +277,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         var opening = _opening!;
         Log = Logging.GetLogger(system, typeof(KeyValueStore));
         _meter.OnStarted();
+        var watchdog = StepReporter.Start(this, opening.Files, Log);
         WhenClosed = CloseAsync();
         return opening;
 
@@ -284,6 +286,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             await system.WhenTerminated.ConfigureAwait(false);
             Startup.OnStopped();
             _meter.OnStopped();
+            watchdog.Dispose();
             await opening.DisposeAsync().ConfigureAwait(false);
             _opening = null;
         }
@@ -321,6 +324,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         if (Interlocked.Exchange(ref _failedSystem, system) == system) return;
         Failure ??= reason;
         var report = reason is OutOfMemoryException ? View.DescribeOutOfMemory() : default;
+        View.OnFailure(reason);
         View.Clear();
         Exception? callbackFailure = null;
         try
@@ -337,7 +341,8 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             try
             {
                 if (callbackFailure is not null) system.Log.Error(callbackFailure, "The application's onFatal callback failed");
-                if (!report.IsEmpty) system.Log.Error("{0}", BoundedText.Ascii(report, BoundedText.BytesMax).TrimEnd());
+                if (!report.IsEmpty) system.Log.Error("{0}", BoundedText.Utf8(report, BoundedText.BytesMax).TrimEnd());
+                if (View.FailureAdvice is { } advice) system.Log.Error("{0}", advice);
                 system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
                 _ = system.Terminate();
                 return;

@@ -66,6 +66,9 @@ internal sealed class ServerActors
                 options.MaxMemory >> 20, store.Heap.HeapBytes >> 20, store.Heap.Limit.DataBytes >> 20);
         }
 
+        if (!options.Indexing)
+            LogOf(system).Warning("indexing is off, so this server builds no search index, and cannot answer queries");
+
         if (options.MaxClients > OpenFileLimit.ClientsMax)
         {
             LogOf(system).Warning(

@@ -24,10 +24,10 @@ internal static class Arg
     public static bool Is(this ReadOnlyMemory<byte> argument, string token) => Ascii.EqualsIgnoreCase(argument.Span, token);
 
     /// <summary>Formats a key for a message: quoted, shortened, and without control characters.</summary>
-    public static string Quote(ReadOnlySpan<byte> key)
+    public static string Quote(ReadOnlySpan<byte> key, int bytesMax = QuotedBytesMax)
     {
-        var text = Encoding.UTF8.GetString(key[..Math.Min(key.Length, QuotedBytesMax)]);
+        var text = Encoding.UTF8.GetString(key[..Math.Min(key.Length, bytesMax)]);
         var escaped = string.Concat(text.Select(static c => char.IsControl(c) ? $"\\x{(int)c:x2}" : $"{c}"));
-        return key.Length > QuotedBytesMax ? $"'{escaped}...'" : $"'{escaped}'";
+        return key.Length > bytesMax ? $"'{escaped}...'" : $"'{escaped}'";
     }
 }

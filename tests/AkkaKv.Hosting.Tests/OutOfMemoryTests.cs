@@ -1,5 +1,6 @@
 using AkkaKv.Actors;
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Polling;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -51,6 +52,38 @@ public sealed class OutOfMemoryTests
 
         Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
         Assert.InRange(length, 300, 600);
+    }
+
+    /// <param name="loggedMegabytes">The heap for which the log has limits; 0 if it has none.</param>
+    [Theory]
+    [InlineData(128, 0, true)]
+    [InlineData(128, 1024, true)]
+    [InlineData(128, 128, false)]
+    [InlineData(128, 48, true)]
+    [InlineData(512, 1024, false)]
+    [InlineData(512, 0, false)]
+    public void Larger_heap_is_advised_only_if_the_data_does_not_fit(long heapMegabytes, long loggedMegabytes, bool isAdvised)
+    {
+        var (log, report) = (new SampledLog(), new OutOfMemoryReport(heapMegabytes << 20));
+        for (var key = 0; key < 40; key++)
+            log.Apply(writer => writer.Add("SETRANGE", $"{key}", "1000000", "x"));
+        var servers = ServerLimits.Of(max: 0, lowestMax: 0, new HeapTable(loggedMegabytes << 20, maxMemory: 0).Limit);
+        var (text, allocated) = ("", 0L);
+
+        log.During(() =>
+        {
+            if (loggedMegabytes > 0)
+                log.State.Parts.MemoryLimits.Reset(new(default(MemoryLimits) with { Servers = servers }));
+            _ = log.State.ResidentBytes; // A replica measures its state at every flush.
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var written = report.Write(log.State);
+            allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            text = System.Text.Encoding.UTF8.GetString(written);
+        });
+
+        Assert.Equal(0, allocated);
+        Assert.Equal(isAdvised, text.Contains("start it once with a heap of", StringComparison.Ordinal));
+        Assert.Equal(!isAdvised, text.Contains($"--skip {log.State.AppliedIndex}.0 ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -72,6 +72,9 @@ internal sealed class HeapTable
     /// <summary>Returns the largest share that the data can have in a heap, whatever <c>max-memory</c> says.</summary>
     public static long DataBytesMaxIn(long heapBytes) => Math.Max(heapBytes - BesideDataBytesMin, heapBytes / 3);
 
+    /// <summary>Returns the <see cref="HeapBytes"/> of a table with this limit, rounded down.</summary>
+    public static long HeapBytesOf(HeapLimit limit) => limit.DataBytes + (limit.CommandBytes / CommandParts * Parts);
+
     /// <summary>Returns the current limit of a share.</summary>
     public long LimitOf(HeapShare share) => LimitOf(share, UsedOf(HeapShare.Data));
 

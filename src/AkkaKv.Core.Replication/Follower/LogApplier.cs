@@ -106,7 +106,7 @@ internal sealed class LogApplier(
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
         if (derived.DamagedValue is { } damaged && State.Residency?.Find(damaged) is not null) return false;
         derived.DamagedValue = null;
-        var mayWait = State.HasColdValues && derived.ReadsValues;
+        var mayWait = State.HasColdValues && derived.ReadsValues && !derived.IsPaused;
         var hasWorked = mayWait ? _hasDerived : derived.Step(mayBuild);
         if ((mayWait || derived.NeedsLongStep) && !_isResting)
             BeginLarge(new LargeDerivationStep(derived, mayBuild), isBrief: !derived.NeedsLongStep);
@@ -191,6 +191,7 @@ internal sealed class LogApplier(
     {
         if (values is not null && settings.DataBytesMax > 0 && !state.IsMetadataOnly) state.Residency ??= new Residency(state, values);
         state.Budget = settings.Budget;
+        state.Derived.IsPaused = settings.PausesIndexing;
         state.Operations = settings.Operations;
         return state;
     }

@@ -82,6 +82,9 @@ public sealed record ReplicaStatus
     /// <summary>True if this server's last snapshot did not read back as its state, so that its log is not compacted.</summary>
     internal bool IsSnapshotUnreadable { get; init; }
 
+    /// <summary>What keeps this server from applying entries; null if nothing does. Only the host can observe it.</summary>
+    internal Blockage? Blockage { get; init; }
+
     /// <summary>The level of free space on this server's disk.</summary>
     public required DiskRoom Room { get; init; }
 

@@ -56,7 +56,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         foreach (var known in indexes)
             if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
 
-        var index = new LiveIndex(entry.Content.ToArray(), table, maintainer.Workspace, maintainer.Readers);
+        var index = new LiveIndex(entry.Content.ToArray(), table, maintainer.Workspace, maintainer.Readers) { Name = name.ToArray() };
         ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);

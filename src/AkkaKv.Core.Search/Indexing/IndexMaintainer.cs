@@ -55,6 +55,10 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The memory of the documents that the entry's commands have moved from the table to a backlog without a copy.</summary>
     private long _movedBytes;
 
+    /// <summary>The name of the index in <see cref="Work"/>, and the number of calls so far.</summary>
+    private volatile byte[]? _working;
+    private long _slices;
+
     private IndexUsage _usage;
     private long _memoryBytes;
     private long _expectedBytes;
@@ -112,6 +116,8 @@ internal class IndexMaintainer : DerivedState
             return _unbuilt.Count > 0 || HasBacklog;
         }
     }
+
+    public override RunningStep Running => _working is { } name ? new() { Index = name, Slice = Volatile.Read(ref _slices) } : default;
 
     public override bool DelaysEntries => HoldsWrites || IsCrowded;
 
@@ -193,6 +199,7 @@ internal class IndexMaintainer : DerivedState
 
     public override void Reset()
     {
+        _working = null;
         foreach (var listed in Catalog.All) StartOver(listed.Index);
     }
 
@@ -238,7 +245,7 @@ internal class IndexMaintainer : DerivedState
 
         UpdateRoom();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Charges.UsedAllowance);
-        var spent = ProcessBacklogs(work, _isOffThread);
+        var spent = ProcessBacklogs(IsPaused ? 0 : work, _isOffThread);
 
         // Under constant writes there are no steps between entries, so purging must keep up with eviction here.
         Purge(spent);
@@ -247,7 +254,7 @@ internal class IndexMaintainer : DerivedState
 
         // A large table is built in steps. While writes keep the indexes busy there are few of those, so the entries take a share.
         var idleWork = _unbuilt.Count > 0 && IsTableSmall ? Pace.EntryWork - spent : 0;
-        Build(mayBuild ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
+        Build(mayBuild && !IsPaused ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
         if (HasBacklog && _isOffThread) _pacer.OnWaitExceeded();
         EndWork();
     }
@@ -255,6 +262,7 @@ internal class IndexMaintainer : DerivedState
     public override bool Step(bool mayBuild, bool isOffThread = false)
     {
         Refresh();
+        if (IsPaused) return false;
         var spent = ProcessBacklogs(Pace.StepWork, isOffThread);
         var rest = Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent);
         var hasWorked = Purge(rest) | Build(mayBuild ? rest : 0);
@@ -529,7 +537,9 @@ internal class IndexMaintainer : DerivedState
     {
         var (before, slice) = (index.Usage, Math.Min(work, SliceWork));
         work -= slice;
+        (_slices, _working) = (_slices + 1, index.Name);
         perform(index, ref slice);
+        _working = null;
         work = Reading.IsBlocking ? Math.Min(0, slice) : work + slice;
         Recount(index, before);
     }

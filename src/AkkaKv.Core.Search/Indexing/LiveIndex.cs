@@ -65,6 +65,8 @@ internal sealed class LiveIndex
         Discard();
     }
 
+    public required byte[] Name { get; init; }
+
     /// <summary>The stored form of the <see cref="Definition"/>.</summary>
     public byte[] Encoded { get; }
 

@@ -34,6 +34,12 @@ internal class DerivedState
     /// <summary>Set while a key is being expired or evicted. No client waits for that, so its processing may be postponed.</summary>
     public bool IsRemoving { get; set; }
 
+    /// <summary>True to derive only what a query in the log needs, so that a document that cannot be indexed stops nothing else.</summary>
+    public bool IsPaused { get; set; }
+
+    /// <summary>The index that is being worked on, or that has thrown. For any thread.</summary>
+    public virtual RunningStep Running => default;
+
     /// <summary>The damaged value at which a build has failed. None begins until it is repaired or gone.</summary>
     public ColdItem? DamagedValue { get; set; }
 

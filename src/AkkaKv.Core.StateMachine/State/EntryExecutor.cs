@@ -37,6 +37,12 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     /// <summary>The command that is being executed, or that has thrown; null between entries.</summary>
     public Operation? Running { get; private set; }
 
+    /// <summary>The number of <see cref="Running"/> in its entry.</summary>
+    public int RunningNumber { get; private set; }
+
+    /// <summary>The commands that an offline replay leaves out; null in a server.</summary>
+    public SkippedCommands? Skipped { get; set; }
+
     /// <summary>The total work of all executed entries.</summary>
     public long WorkDone { get; private set; }
 
@@ -119,21 +125,25 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             }
 
             var nested = command.Operation.InnerNumbersOf(command.Arguments);
+            (RunningNumber, Running) = (number, command.Operation);
             var isUploaded = command.Operation is UploadCommit;
-            if (isUploaded && UploadCommit.ManifestOf(command.Arguments) is var upload
-                && TryTakeUpload(session!, upload, out var uploaded))
+            var upload = isUploaded ? UploadCommit.ManifestOf(command.Arguments) : default;
+            OperationFrame uploaded = default;
+            var hasUpload = isUploaded && TryTakeUpload(session!, upload, out uploaded);
+
+            // Even the validation of a skipped command may be what fails.
+            var isSkipped = Skipped?.TrySkip(new CommandPosition(context.Index, number), hasUpload ? uploaded : command) == true;
+            if (hasUpload && !isSkipped && IsValid(uploaded, upload))
             {
                 command = uploaded;
+                Running = command.Operation;
                 large = upload.Limits;
                 x.EnterNext(command);
             }
 
             var replyStart = _replies.Length;
-            Running = command.Operation;
-            var access = context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served;
-            if (access == SlotAccess.Paused) _postponed = RequestOutcome.SlotPaused;
-            if (access == SlotAccess.Served && !_memory.TryApply(command, large, mayWait: !isUploaded, ref x))
-                _postponed = RequestOutcome.WaitsForEviction;
+            if (isSkipped) _replies.Error(SkippedCommands.Error);
+            else _postponed = Apply(command, large, mayWait: !isUploaded, ref x);
             if (nested > 0) _databases.Outcomes.SkipTo(number + 1 + nested);
             if (_postponed is not null) break;
             (_isFirst, large) = (false, null);
@@ -150,19 +160,29 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         return RecordedReplies.Take(_replies);
     }
 
-    /// <summary>
-    /// Removes a session's upload, and decodes its command (rule R28). The leader saw only chunks, so the command is validated here.
-    /// </summary>
+    /// <summary>Returns why the command has not run and must be submitted again; null if it has its reply.</summary>
+    private RequestOutcome? Apply(in OperationFrame command, LargeCommandLimits? large, bool mayWait, ref Execution x) =>
+        (context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served) switch
+        {
+            SlotAccess.Paused => RequestOutcome.SlotPaused,
+            SlotAccess.Served when !_memory.TryApply(command, large, mayWait, ref x) => RequestOutcome.WaitsForEviction,
+            _ => null,
+        };
+
+    /// <summary>Removes a session's upload, and decodes its command (rule R28).</summary>
     private bool TryTakeUpload(Session session, UploadManifest upload, out OperationFrame command)
     {
         command = default;
         var bytes = context.Sessions.Uploads.Take(session, upload.Id);
         return bytes.Length == upload.Length && Crc32C.Compute(bytes) == upload.Checksum
-            && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty
-            && command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
-            && RequestCodec.IsLoggable(command, isInternal: false, context.Features)
-            && upload.Commands == 1 + command.Operation.InnerNumbersOf(command.Arguments);
+            && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty;
     }
+
+    /// <summary>The leader saw only the chunks of an uploaded command, so it is validated here.</summary>
+    private bool IsValid(in OperationFrame command, in UploadManifest upload) =>
+        command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
+        && RequestCodec.IsLoggable(command, isInternal: false, context.Features)
+        && upload.Commands == 1 + command.Operation.InnerNumbersOf(command.Arguments);
 
     /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
     /// <returns>The number of commands covered.</returns>

@@ -28,8 +28,17 @@ public sealed partial class KeyValueState
     /// <summary>The total work of all entries applied to this instance, in the units of <see cref="EntryBudget"/>.</summary>
     public long WorkDone => _executor.WorkDone;
 
-    /// <summary>The command that is being applied, and its limits if it is large. Other threads may read it for diagnosis.</summary>
-    internal (Operation? Command, LargeCommandLimits? Limits) Running => (_executor.Running, _executor.Context.LargeLimits);
+    /// <summary>The step that is running, or that has thrown. Other threads may read it for diagnosis.</summary>
+    internal RunningStep Running => _executor.Running is { } command
+        ? new() { Command = command, Position = new(Context.Index, _executor.RunningNumber), Limits = Context.LargeLimits }
+        : Derived.Running;
+
+    /// <inheritdoc cref="EntryExecutor.Skipped"/>
+    internal SkippedCommands? Skipped
+    {
+        get => _executor.Skipped;
+        set => _executor.Skipped = value;
+    }
 
     /// <summary>The limits on the work of one entry. Only simulations change them, and then on all replicas.</summary>
     internal EntryBudget Budget

@@ -15,6 +15,7 @@ internal enum ConditionKind : byte
     Unreachable,
     NotCreated,
     Stopped,
+    Blocked,
     NoLeader,
     NoMajority,
     MajorityLost,
@@ -121,6 +122,13 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
             return new(
                 ConditionKind.Stopped, "The store has stopped, because it bootstrapped at an address that another store lists",
                 "Its servers name that store, and say how to return to it or to stay apart.");
+        }
+
+        if (In(servers, ServerState.Blocked).Count > 0)
+        {
+            return new(
+                ConditionKind.Blocked, "No write is applied, because one command or index has been running for far too long",
+                "`akkakv status` and the log of each blocked server name it, and say how to do without it.");
         }
 
         var hasExisted = In(servers, ServerState.Waiting, ServerState.Emptied).Count > 0;

@@ -36,6 +36,8 @@ internal static class Diagnosis
 
     private static ServerProblem? OfSelf(int id, ReplicaStatus status, Stall stall)
     {
+        if (status.Blockage is { } blockage)
+            return new(id, Stuck, blockage.Cause, blockage.Advice);
         if (stall.Duration < StallMin)
             return status.Room <= DiskRoom.Short ? DiskFull(id) : null;
         return stall.Of == WatchedThread.LogWriter

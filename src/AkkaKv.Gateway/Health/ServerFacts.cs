@@ -28,6 +28,9 @@ internal enum ServerState : byte
     /// <summary>It has data, but does not serve.</summary>
     Waiting,
 
+    /// <summary>It has data, but a command or an index keeps it from applying entries.</summary>
+    Blocked,
+
     Serving,
 }
 
@@ -53,6 +56,7 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
 
     public static ServerState StateOf(ReplicaStatus status) => status switch
     {
+        { Blockage: not null } => ServerState.Blocked,
         { Ready: true } => ServerState.Serving,
         { Stage: StoreStage.Loading } => ServerState.Loading,
         { Stage: StoreStage.Yielded } => ServerState.Stopped,

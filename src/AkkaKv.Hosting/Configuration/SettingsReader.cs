@@ -84,6 +84,7 @@ public static class SettingsReader
         Reads = section.ReadChoice("reads", ["lease", "read-index"]) == 0 ? ReadMode.Lease : ReadMode.ReadIndex,
         CountReceived = section.ReadBoolean("count-received"),
         RepairAcrossBuilds = section.ReadBoolean("repair-across-builds"),
+        Indexing = section.ReadBoolean("indexing"),
         InsecureCluster = section.ReadBoolean("insecure-cluster"),
         RequestTimeout = section.ReadDuration("request-timeout"),
         StartupTimeout = section.ReadDuration("startup-timeout"),

@@ -8,6 +8,9 @@ internal sealed record SettingsSource
     /// <summary>The source of options that are set in code.</summary>
     public static SettingsSource Code { get; } = new();
 
+    /// <summary>The full path of the server program's configuration file; null if it has none.</summary>
+    public string? File { get; init; }
+
     /// <summary>The values that may not mean what their author intended, each with its origin and cause.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 

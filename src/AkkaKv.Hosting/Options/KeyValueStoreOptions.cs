@@ -91,6 +91,9 @@ public sealed record KeyValueStoreOptions
     /// <summary>Whether this server's diverged data is replaced even while the servers run different builds.</summary>
     public bool RepairAcrossBuilds { get; init; }
 
+    /// <summary>Whether this server builds and updates search indexes. Without that, it can drop an index that ends or blocks it.</summary>
+    public bool Indexing { get; init; } = true;
+
     /// <summary>How long a request may wait for a leader, for replicas or for its commit.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -348,6 +351,7 @@ public sealed record KeyValueStoreOptions
         CountReceived = CountReceived,
         Build = BuildIdentity.Current,
         RepairAcrossBuilds = RepairAcrossBuilds,
+        PausesIndexing = !Indexing,
         RequestTimeout = RequestTimeout,
         CommandTimeMax = MaxCommandTime,
         CommandMemoryBytesMax = CommandMemoryBytesMax,

@@ -28,8 +28,12 @@ internal static class RosterAddress
         ", ", keys.Select(key => PairsOf(server).ToDictionary().TryGetValue(key, out var value) ? $"{key} = {value}" : $"no {key}"));
 
     /// <summary>Returns the command that gives a member this address.</summary>
-    public static string FormatMoveCommand(ServerEndpoint server) => $"akkakv member replace {server.Id} {server.Id} "
-        + string.Join(' ', PairsOf(server).Select(static pair => $"--{pair.Key} {pair.Value}"));
+    public static string FormatMoveCommand(ServerEndpoint server) =>
+        $"akkakv member replace {server.Id} {server.Id} {string.Join(' ', ToOptions(server))}";
+
+    /// <summary>Returns the options that give an address to a subcommand.</summary>
+    public static IEnumerable<string> ToOptions(ServerEndpoint server) =>
+        PairsOf(server).SelectMany(static pair => new[] { $"--{pair.Key}", pair.Value });
 
     /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
     public static ServerEndpoint ToEndpoint(this RosterMember member) =>

@@ -37,7 +37,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public int Count => Servers.Length + Unreached.Length;
 
-    public int ServingCount => Servers.Count(static server => server.IsReady) + Unreached.Count(static server => server.IsServing);
+    public int ServingCount => Servers.Count(static server => server is { IsReady: true, State: not ServerState.Blocked })
+        + Unreached.Count(static server => server.IsServing);
 
     public bool IsHealthy => Condition.Kind == ConditionKind.Healthy;
 

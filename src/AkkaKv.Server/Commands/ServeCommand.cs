@@ -31,7 +31,8 @@ internal static class ServeCommand
         FatalExit.Install();
         var hasJoinOption = !join.Servers.IsEmpty;
         var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption);
-        options = options with { DiscardDamaged = discardDamaged };
+        var source = options.Source with { File = config is null ? null : Path.GetFullPath(config) };
+        options = options with { DiscardDamaged = discardDamaged, Source = source };
         if (bindHost is not null)
             options = (options with { BindHost = bindHost }).ValidateSettings();
         if (!hasJoinOption && options.Join.IsEmpty && removed is not null)

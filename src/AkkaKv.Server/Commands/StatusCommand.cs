@@ -59,6 +59,7 @@ internal static class StatusCommand
         {
             ConditionKind.DifferentClusters => "The servers do not form one cluster.",
             ConditionKind.Unreachable => $"{serving} servers are known to serve reads and writes.",
+            ConditionKind.Blocked => "No server applies writes.",
             ConditionKind.NoSlots => $"{serving} servers are ready, but the store has no slots.",
             ConditionKind.DisksFull or ConditionKind.MemoryFull => $"{serving} servers serve reads, but add no data.",
             ConditionKind.Disputed => $"{serving} servers serve, but their data differs.",

@@ -77,6 +77,7 @@ internal static unsafe class FatalExit
         {
             if (reason is OutOfMemoryException) Errors.Write(View is { } view ? view.DescribeOutOfMemory() : StartupReport.Write(null));
             else Console.Error.WriteLine(Describe(reason));
+            if (View?.FailureAdvice is { } advice) Console.Error.WriteLine(advice);
         }
         finally
         {

@@ -26,6 +26,9 @@ internal static class FileNames
     /// <summary>See <see cref="StorageReplacement"/>.</summary>
     public const string Recovering = "recovering";
 
+    /// <summary>See <see cref="RunningStepFile"/>.</summary>
+    public const string Applying = "applying";
+
     /// <summary>Marks the storage of a removed server while its files are being deleted.</summary>
     public const string Discarding = "discarding";
 

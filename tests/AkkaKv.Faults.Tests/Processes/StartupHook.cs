@@ -23,8 +23,13 @@ internal static class StartupHook
     /// <summary>The control file of a <see cref="SlowDisk"/> whose delay applies to the extra command instead.</summary>
     public const string SlowCommandVariable = "FAULTS_SLOW_COMMAND";
 
+    /// <summary>If set, the process has the <see cref="PoisonModule"/>. It cannot simulate the next version too.</summary>
+    public const string PoisonVariable = "FAULTS_POISON";
+
     public static void Initialize()
     {
+        if (Environment.GetEnvironmentVariable(PoisonVariable) is not null)
+            ModuleTable.Register([new PoisonModule()]);
         if (Environment.GetEnvironmentVariable(NextVersionVariable) is not null)
             ModuleTable.Register([new FutureModule()]);
         if (Environment.GetEnvironmentVariable(SlowDiskVariable) is { } controlFile)

@@ -15,6 +15,7 @@ public sealed class TroubleshootingTests : IDisposable
     {
         ["not_created memory_full degraded no_majority unreachable majority_lost"] = static test => test.LoseMajorityAsync(),
         ["data_lost"] = static test => test.DamageOnlyServerAsync(),
+        ["blocked"] = static test => test.BlockAllServersAsync(),
         ["degraded disks_full"] = static test => test.FillDisksAsync(),
         ["no_leader different_clusters"] = static test => test.SplitClusterAsync(),
         ["stopped"] = static test => test.BootstrapByAccidentAsync(),
@@ -25,7 +26,7 @@ public sealed class TroubleshootingTests : IDisposable
     private readonly List<ProcessCluster> _clusters = [];
     private readonly List<string> _seen = [];
 
-    public static TheoryData<string> Conditions => [.. Walks.Keys.Take(LongRun.Count(3, Walks.Count))];
+    public static TheoryData<string> Conditions => [.. Walks.Keys.Take(LongRun.Count(4, Walks.Count))];
 
     public void Dispose() => _clusters.ForEach(static cluster => cluster.Dispose());
 
@@ -76,6 +77,26 @@ public sealed class TroubleshootingTests : IDisposable
         await cluster.StartAllAsync();
         Operator.Fill(cluster[1]);
         return person;
+    }
+
+    private async Task BlockAllServersAsync()
+    {
+        var person = Operate(new ProcessCluster(3, PoisonedStore.Settings));
+        var (cluster, store) = (person.Cluster, new PoisonedStore(person.Cluster));
+        await store.StartAsync();
+
+        // Without a majority, the last server may never learn that the entry is committed.
+        using var client = PoisonedStore.Send(cluster[1], "POISON key endless");
+        await Wait.UntilAsync(() => cluster.Servers.Count(IsBlocked) >= 2, "the servers log that they are blocked");
+        var blocked = cluster.Servers.First(IsBlocked);
+        var status = await person.ExpectAsync("blocked", blocked);
+        Assert.Contains(string.Join(' ', PoisonedStore.QuotedIn(blocked.Process.Output, "recover")), status);
+
+        await store.RecoverAsync(status);
+        foreach (var server in cluster.Servers)
+            await person.ExpectIntactAsync(server);
+
+        static bool IsBlocked(ServerUnderTest server) => server.LogLinesWith("This server applies no writes").Length > 0;
     }
 
     private async Task LoseMajorityAsync()

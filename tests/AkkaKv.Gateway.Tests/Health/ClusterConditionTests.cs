@@ -14,6 +14,8 @@ public sealed class ClusterConditionTests
     [InlineData("empty empty empty", "not_created")]
     [InlineData("empty empty silent", "not_created")]
     [InlineData("stopped", "stopped")]
+    [InlineData("blocked waiting silent", "blocked")]
+    [InlineData("blocked serving serving", "degraded")]
     [InlineData("loading", "no_leader")]
     [InlineData("loading empty empty", "no_leader")]
     [InlineData("waiting loading silent", "no_leader")]

@@ -45,6 +45,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>The last visible entry.</summary>
     public LogPosition Visible => _canonical.Count > 0 ? _canonical[^1].Position : LogPosition.Start;
 
+    /// <summary>The visible entries.</summary>
+    public IReadOnlyList<Entry> Canonical => _canonical;
+
     /// <summary>The number of visible entries.</summary>
     public int Entries => _canonical.Count;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
@@ -27,15 +28,30 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     /// <summary>True to accept damaged or discarded files; see <see cref="SurvivingData.Salvage"/>.</summary>
     public bool Salvages { get; init; }
 
+    /// <summary>The commands to leave out of the replay.</summary>
+    public IReadOnlyList<SkipTarget> Skips { get; init; } = [];
+
+    /// <summary>True to leave out the later commands that equal one of <see cref="Skips"/>.</summary>
+    public bool SkipsRetries { get; init; }
+
+    /// <summary>The options of this run without <c>--skip-retries</c>, for the advice to run it again.</summary>
+    public IReadOnlyList<string> Options { get; init; } = ["--data", directory];
+
     /// <param name="configured">Reads the configured servers, or returns null. It is called only if the data has no roster.</param>
     /// <param name="address">The server's id and address according to the command line.</param>
     /// <param name="isConfirmed">True to act without asking.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public int Run(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
     {
+        var skips = new SkipList(Skips, SkipsRetries, output);
+        var supervisor = new ReplaySupervisor(skips, new StepAdvice(Options), output);
         try
         {
-            return Recover(configured, address, isConfirmed);
+            return Recover(configured, address, isConfirmed, skips, supervisor);
+        }
+        catch (Exception failure) when (supervisor.HasCommandFailed)
+        {
+            throw new IOException(supervisor.Explain(failure), failure);
         }
         catch (Exception damaged) when (!Salvages && damaged is DamagedDataException or ColdValueException { IsDamage: true })
         {
@@ -53,7 +69,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         }
     }
 
-    private int Recover(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
+    private int Recover(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed, SkipList skips, ReplaySupervisor supervisor)
     {
         if (!Directory.Exists(directory))
             throw new StorageRefusedException($"{directory} is not a directory");
@@ -66,7 +82,10 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
         using var storage = Salvages ? null : OfflineStorage.Open(files);
         using var directoryLock = Salvages ? files.Lock(FileNames.Lock) : null;
-        using var data = storage is null ? SurvivingData.Salvage(directory, output) : SurvivingData.Read(storage, directory, output);
+        using var data = supervisor.Watch(
+            files, () => storage is null
+                ? SurvivingData.Salvage(directory, supervisor, output)
+                : SurvivingData.Read(storage, directory, supervisor));
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
@@ -75,13 +94,14 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         var self = address.Resolve(ordinal, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Ordinal == ordinal));
         if (Detaches && data.State.Shard is null)
             throw new IOException($"--detach: {directory} does not hold a shard of a deployment. Nothing was changed.");
-        Report(data, old, self);
+        Report(data, old, self, skips);
         if (!isConfirmed && Ask() is { } refusal)
             return refusal;
 
         if (Detaches)
             data.State.Detach();
         Replace(files, storage, data.State, RosterOfOne(self, old));
+        AdviseRejoining(old, self);
         return ExitCode.Success;
     }
 
@@ -100,8 +120,21 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         if (storage is not null)
             InsecureClusterExemption.TryClaim(files, storage);
         StorageReplacement.Run(files, () => state.OpenViewForNewCluster(cluster, position, registry), folder);
+        RunningStepFile.Delete(files);
         output.WriteLine($"Server {self.Id} is now the only server of cluster {cluster}. Start it as before, then add servers.");
         output.WriteLine($"The old files are in {Path.Combine(directory, folder)}. Delete them when you no longer need them.");
+    }
+
+    private void AdviseRejoining(Roster? old, RosterMember self)
+    {
+        var address = self.ToEndpoint().FormatAddress(self.ToEndpoint().ClientPort);
+        foreach (var other in old?.Members.Where(member => member.Ordinal != self.Ordinal) ?? [])
+        {
+            var role = old!.RoleOf(other.Ordinal) == RosterRole.ReadReplica ? " --read-replica" : "";
+            output.WriteLine(
+                $"To add server {other.Id} again, move its data directory aside, start it with `--join {address}`, and run `akkakv member "
+                + $"add {other.Id} {string.Join(' ', RosterAddress.ToOptions(other.ToEndpoint()))}{role} --servers {address}`.");
+        }
     }
 
     /// <summary>
@@ -122,14 +155,17 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
     private static string Describe(RosterMember member) => $"{member.Id} ({member.ToEndpoint().Listing.ClientEndpoint})";
 
-    private void Report(SurvivingData data, Roster? old, RosterMember self)
+    private void Report(SurvivingData data, Roster? old, RosterMember self, SkipList skips)
     {
         var state = data.State;
         var others = old?.Members.Where(member => member.Ordinal != self.Ordinal).Select(Describe).ToList();
         output.WriteLine($"Server {Describe(self)} of cluster {state.Cluster} has {state.Count:N0} keys.");
         output.WriteLine(
             $"Its log ends with {PointInTimeBackup.Describe(state.AppliedIndex, state.Timestamp)}, epoch {state.Applied.Epoch.Round}.");
-        output.WriteLine("- Every write that the cluster acknowledged after that entry will be lost.");
+        if (skips.IsEmpty)
+            output.WriteLine("- Every write that the cluster acknowledged after that entry will be lost.");
+        else
+            skips.Report(state.AppliedIndex);
         if (Salvages)
             output.WriteLine("- That includes changes of users and passwords. A backup or another server may have later data.");
         ReportLostKeys(data);
@@ -149,7 +185,8 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         {
             output.WriteLine(
                 $"- Other servers may have more: {(others is null ? "all of the cluster" : string.Join(", ", others))}. "
-                + "Recover the directory with the highest epoch and, among those, the highest entry.");
+                + (skips.IsEmpty ? "Recover" : "Recover only one directory. If a server has got further, take")
+                + " the directory with the highest epoch and, among those, the highest entry.");
         }
 
         output.WriteLine("If a majority of the old cluster still runs or returns, it remains a separate cluster with different data.");

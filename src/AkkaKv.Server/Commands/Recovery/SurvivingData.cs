@@ -4,7 +4,6 @@ using AkkaKv.Core.State;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.Salvage;
-using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
 
@@ -34,8 +33,8 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
 
     /// <exception cref="StorageRefusedException">The storage has no data, or was written by a later release.</exception>
     /// <exception cref="DamagedDataException">The storage is damaged.</exception>
-    public static SurvivingData Read(OfflineStorage storage, string directory, TextWriter output) =>
-        TryRead(() => Replay(storage.LoadSnapshot(), storage.ReadAfter(storage.Snapshot.Index), storage.Values, output), directory)
+    public static SurvivingData Read(OfflineStorage storage, string directory, ReplaySupervisor supervisor) =>
+        TryRead(() => Replay(storage.LoadSnapshot(), storage.ReadAfter(storage.Snapshot.Index), storage.Values, supervisor), directory)
             is { } data
             ? data with { Owner = storage.Identity.Server }
             : throw new StorageRefusedException(DiscardedIn(directory).Any()
@@ -45,13 +44,13 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
     /// <summary>Reads what is intact in a directory or, until its server is refilled, in the files that it has discarded.</summary>
     /// <exception cref="StorageRefusedException">The storage was written by a later release.</exception>
     /// <exception cref="DamagedDataException">Nothing is intact.</exception>
-    public static SurvivingData Salvage(string directory, TextWriter output)
+    public static SurvivingData Salvage(string directory, ReplaySupervisor supervisor, TextWriter output)
     {
         foreach (var source in DiscardedIn(directory).Prepend(directory))
         {
             output.WriteLine($"Reading what is intact in {source}...");
             var storage = new SalvagedStorage(LocalFiles.In(source));
-            if (TryRead(() => ReplayIntact(storage, new OfflineValues(LocalFiles.In(source)), output), source) is { } data)
+            if (TryRead(() => ReplayIntact(storage, new OfflineValues(LocalFiles.In(source)), supervisor), source) is { } data)
                 return data with { Owner = storage.OwnerIn(data.State) };
 
             // Files that were discarded before any later data may be arbitrarily old.
@@ -70,7 +69,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
         Directory.GetDirectories(directory, "damaged-*").OrderDescending(StringComparer.Ordinal);
 
     /// <summary>An entry that needs a damaged value leaves the state half changed, so the replay begins again.</summary>
-    private static SurvivingData ReplayIntact(SalvagedStorage storage, OfflineValues values, TextWriter output)
+    private static SurvivingData ReplayIntact(SalvagedStorage storage, OfflineValues values, ReplaySupervisor supervisor)
     {
         var failures = new List<(LogIndex Index, ColdItem Stub)>();
         while (true)
@@ -84,7 +83,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
             var (state, lost) = (storage.LoadSnapshot(values.Store), new List<LostKey>());
             try
             {
-                var data = Replay(state, storage.ReadAfter(state.Applied), values, output, beforeEntry: index =>
+                var data = Replay(state, storage.ReadAfter(state.Applied), values, supervisor, beforeEntry: index =>
                 {
                     foreach (var (_, stub) in failures.Where(failure => failure.Index == index))
                         Drop([.. LostKey.Find(state, stub)]);
@@ -130,23 +129,21 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
     }
 
     private static SurvivingData Replay(
-        KeyValueState state, IEnumerable<Entry> entries, OfflineValues values, TextWriter output, Action<LogIndex>? beforeEntry = null)
+        KeyValueState state, IEnumerable<Entry> entries, OfflineValues values, ReplaySupervisor supervisor,
+        Action<LogIndex>? beforeEntry = null)
     {
-        // As at a server's start, an index is built only if an entry queries it.
-        state.ReplayedUpTo = LogIndex.End;
-        var progress = new ProgressReporter(output, "Replaying the log", "entries");
+        supervisor.Begin(state);
         var (committed, barrier) = (state.AppliedIndex, state.AppliedIndex);
         foreach (var entry in entries)
         {
             if (entry.Epoch != state.Applied.Epoch) barrier = entry.Index;
             if (entry.Index - barrier >= UncommittedMax) committed = entry.Index + -UncommittedMax;
             beforeEntry?.Invoke(entry.Index);
-            state.MarkPending(entry);
-            state.Apply(entry, DiscardedResults.Instance);
+            supervisor.Apply(entry);
             values.LimitMemory(state);
-            progress.Add(1);
         }
 
+        supervisor.End();
         return new SurvivingData(state, committed, values);
     }
 }

@@ -1,0 +1,107 @@
+using AkkaKv.Actors;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Hosting;
+using AkkaKv.Server.Hosting;
+using AkkaKv.Storage;
+using AkkaKv.Transfer;
+
+namespace AkkaKv.Server.Commands.Recovery;
+
+/// <summary>
+/// Applies the entries of a recovery within the limits that a server has, and without the commands of <c>--skip</c>. If another command
+/// ends or blocks the replay, it gives the command line that leaves that one out too.
+/// </summary>
+/// <param name="advice">Has the options of this recovery.</param>
+internal sealed class ReplaySupervisor(SkipList skips, StepAdvice advice, TextWriter output)
+{
+    private readonly long _heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    private readonly HeapCompactor _compactor = new();
+
+    private ProgressReporter? _progress;
+
+    /// <summary>Null unless a replay is running. The message of a failure may need its memory.</summary>
+    private volatile KeyValueState? _state;
+
+    /// <summary>The command that has thrown, unless the data itself does not fit.</summary>
+    private RunningStep _failed;
+
+    public bool HasCommandFailed => _failed is { Command: not null, IsAvoidable: true };
+
+    /// <summary>Watches a replay. The caller must hold the directory's lock.</summary>
+    public SurvivingData Watch(IFileSystem files, Func<SurvivingData> replay)
+    {
+        var watchdog = new StepWatchdog(files, () => _state, new KeyValueStoreOptions { Servers = [] }.MaxCommandTime, OnOverrun);
+        if (watchdog.Interrupted is { Command: not null } last && !skips.Names(last.Position))
+        {
+            output.WriteLine(
+                $"The last process in this directory ended while it was {StepAdvice.Describe(last)}. If this one ends there too, run "
+                + $"`{advice.SkipCommandFor(last)}`.");
+        }
+
+        watchdog.Start();
+        try
+        {
+            return replay();
+        }
+        finally
+        {
+            watchdog.Dispose();
+            _state = null;
+        }
+    }
+
+    public void Begin(KeyValueState state)
+    {
+        // An index is built only for an entry that queries it, and gives way to the data.
+        var heap = new HeapTable(_heapBytes, maxMemory: 0);
+        state.ReplayedUpTo = LogIndex.End;
+        state.Derived.IsPaused = true;
+        state.Derived.SetLimits(state, heap, new MemoryLimit(0, EvictionPolicy.NoEviction), heap.Limit);
+        _compactor.Limit = heap.HeapBytes;
+        skips.Begin(state);
+        _progress = new ProgressReporter(output, "Replaying the log", "entries");
+        _state = state;
+    }
+
+    public void Apply(Entry entry)
+    {
+        var state = _state!;
+        skips.BeforeEntry(entry);
+        _compactor.CompactIfDue();
+        state.MarkPending(entry);
+        try
+        {
+            state.Apply(entry, DiscardedResults.Instance);
+        }
+        catch (Exception failure) when (failure is not (ColdValueException or IOException))
+        {
+            var lacksHeap = failure is OutOfMemoryException && OutOfMemoryReport.FindLargerHeap(state, _heapBytes) > 0;
+            _failed = lacksHeap ? default : state.Running;
+            throw;
+        }
+
+        _progress!.Add(1);
+    }
+
+    /// <summary>Follows the last entry.</summary>
+    public void End()
+    {
+        // Salvage passes over a directory without data.
+        if (_state!.AppliedIndex > LogIndex.Zero) skips.End(_state);
+    }
+
+    /// <summary>Returns the message for the failure, if <see cref="HasCommandFailed"/>.</summary>
+    public string Explain(Exception failure) =>
+        $"{(failure is OutOfMemoryException ? "The heap ran out, although the data fits," : $"{failure}\nThe replay failed")} while "
+        + $"{StepAdvice.Describe(_failed)}. Nothing was changed. To leave that command out, run `{advice.SkipCommandFor(_failed)}`.";
+
+    private void OnOverrun(RunningStep step, TimeSpan duration)
+    {
+        if (step.Command is null) return;
+        output.WriteLine(
+            $"The replay has been {StepAdvice.Describe(step)}, for over {(long)duration.TotalSeconds} s. Nothing has been changed. Unless "
+            + $"you can wait, interrupt it and run `{advice.SkipCommandFor(step)}`.");
+    }
+}
