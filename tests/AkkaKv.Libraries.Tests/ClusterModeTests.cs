@@ -22,7 +22,10 @@ public sealed class ClusterModeTests
             await cluster.WaitUntilReadyAsync();
         }
 
-        // Each client knows one server, and discovers the others.
+        // Each client knows one server, and discovers the others once, when it connects. It leaves out a server that is flagged as failed,
+        // which the last one still is for a heartbeat after it has become ready.
+        foreach (var server in cluster.Servers)
+            await UntilAsync(() => Task.FromResult(CountHealthyNodes(server) == 3));
         var leader = await cluster.LeaderAsync();
         await using var resp2 = await ConnectAsync(leader, "resp2");
         await using var resp3 = await ConnectAsync(cluster.Others(leader).First(), "resp3");
@@ -53,7 +56,12 @@ public sealed class ClusterModeTests
             await UntilAsync(async () =>
                 $"{await client.GetDatabase().IdentifyEndpointAsync("a")}" == EndpointOf(await cluster.LeaderAsync()));
         }
+    }
 
+    private static int CountHealthyNodes(ServerUnderTest server)
+    {
+        using var client = new RawClient(server.ClientPort);
+        return client.Do("CLUSTER", "NODES").Split('\n').Count(static line => line.Contains(" connected", StringComparison.Ordinal));
     }
 
     private static string EndpointOf(ServerUnderTest server) => $"{server.Host}:{server.ClientPort}";
