@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Access;
 /// <param name="Rights">The access that the request needs to them.</param>
 internal sealed record KeyReach(IReadOnlyList<byte[]> Prefixes, KeyRights Rights = KeyRights.Read)
 {
-    /// <summary>The change stream shows all keys. A pattern without wildcards that names the stream is a deliberate grant of that.</summary>
+    /// <summary>The change stream shows all keys. A pattern that names it without wildcards is a deliberate grant of that.</summary>
     public static KeyReach ChangeLog { get; } = new([[]]) { GrantedBy = Operations.ChangeLogKey.Name.ToArray() };
 
     /// <summary>A key pattern that allows the reach although it does not cover the prefixes; null if there is none.</summary>

@@ -31,7 +31,8 @@ public sealed class EveryRouteTests
     public void Every_command_has_a_scenario_that_sends_it()
     {
         var commands = CommandTable.AllWithSubcommands.Where(static command => command is not LocalCommand { Subcommands.IsEmpty: false });
-        var sent = RouteScenario.Small.SelectMany(static scenario => scenario.Steps.Where(scenario.IsSubject)).Select(static step => step.Command);
+        var sent = RouteScenario.Small.SelectMany(static scenario => scenario.Steps.Where(scenario.IsSubject))
+            .Select(static step => step.Command);
 
         Assert.Empty(commands.Except(sent).Select(static command => command!.Name));
     }

@@ -16,6 +16,9 @@ internal sealed partial class ArgumentTemplate
     public ArgumentTemplate(string pattern) =>
         _generate = ParseSequence(new Queue<string>(Token().Matches(pattern).Select(match => match.Value)));
 
+    /// <summary>Creates a template that always generates the same arguments.</summary>
+    public ArgumentTemplate(string[] arguments) => _generate = draft => draft.Arguments.AddRange(arguments);
+
     /// <param name="change">Receives the name of a pool and a value that was drawn from it, and returns the argument.</param>
     public List<string> Generate(Random random, Func<string, string, string>? change = null)
     {

@@ -85,6 +85,9 @@ internal sealed class ScriptEngine
 
         if ((onlyReads && !function.OnlyReads ? WriteScriptInReadOnlyCommand : _calls.Slots.Begin(function.Flags)) is { } refusal)
         {
+            // The library has run, and a transaction can repeat that.
+            if (x.Features.ChargesAllWork) x.Budget.ChargeBytes(outcome.Steps * WorkPerStep);
+            Release(x, outcome);
             Refuse(ref x, scope, refusal);
             return;
         }

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
@@ -11,7 +12,7 @@ namespace AkkaKv.Core.Tests.Operations.Costs;
 
 /// <summary>
 /// Measures commands in the log, each on the same <see cref="ExtremeData"/>. A script sends them where it can, because a script can repeat
-/// a command until its charges stop it.
+/// a command until its charges stop it. A transaction sends the others.
 /// </summary>
 internal sealed class CommandBench : IResultSink
 {
@@ -19,7 +20,7 @@ internal sealed class CommandBench : IResultSink
     private const long FarFuture = 5_000_000_000_000;
 
     /// <summary>The repetitions outweigh the fixed cost of an entry.</summary>
-    private const string Script = "for i = 1, 8 do redis.pcall(unpack(ARGV)) end";
+    public const int Repetitions = 8;
 
     /// <summary>The work that stands for the fixed cost of an entry, on data that is not in the CPU's caches.</summary>
     private const int EntryWork = 40 * 1024;
@@ -43,20 +44,22 @@ internal sealed class CommandBench : IResultSink
     }
 
     /// <summary>Returns the cost of a command; nothing for one that no log can contain. The arguments count as charged.</summary>
-    public Cost Run(ArgumentTemplate template, int seed)
+    /// <param name="memoryBytes">The memory that the heaps have for the command.</param>
+    public Cost Run(ArgumentTemplate template, int seed, long memoryBytes = Limits.CommandMemoryBytesMax)
     {
         var command = _data.Draw(template, seed);
         if (RandomCommands.Find(command) is not { } operation || operation is SearchCommand { RunsInLog: false }) return default;
         var isInScript = !operation.Is(CommandFlags.NoScript);
-        if (!isInScript && !(operation.Is(CommandFlags.Write) && IsValid(command))) return default;
+        if (!isInScript && (operation.Is(CommandFlags.NoMulti) || !IsValid(command))) return default;
 
         var log = _log ??= Load();
         var entry = log.NextEntry(log.RequestBytes(log.Session, ++_sequence, _sequence, writer =>
         {
             LargeCommand.Write(writer, CommandLimits);
             if (isInScript) WriteScript(writer, command);
-            else writer.Add(command);
+            else WriteTransaction(writer, command);
         }));
+        log.LimitMemory(memoryBytes);
         log.State.MarkPending(entry);
         var start = Cost.Read(work: 0);
         log.State.Apply(entry, this);
@@ -74,9 +77,17 @@ internal sealed class CommandBench : IResultSink
     private static bool IsValid(string[] command) => RandomCommands.Find(command) is { } operation
         && operation.Validate(RandomCommands.ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax, Features.Current) is null;
 
+    private static void WriteTransaction(OperationWriter writer, string[] command)
+    {
+        var queue = new OperationWriter();
+        for (var i = 0; i < Repetitions; i++) queue.Add(command);
+        Transaction.Begin(writer, queue, watched: 0);
+    }
+
     private void WriteScript(OperationWriter writer, string[] command)
     {
-        var arguments = RandomCommands.ArgumentsOf(["EVAL", Script, "0", .. command]);
+        var script = $"for i = 1, {Repetitions} do redis.pcall(unpack(ARGV)) end";
+        var arguments = RandomCommands.ArgumentsOf(["EVAL", script, "0", .. command]);
         var user = _data.Extreme == Extreme.ManyRules ? ExtremeData.User : null;
         ScriptOnAnyKeys.Write(writer, TestCommands.Find("EVAL"), arguments, Limits.ValueBytesMax, database: 0, user);
     }

@@ -45,7 +45,7 @@ internal sealed partial record ExtremeData(CommandGroup Group, Extreme Extreme, 
         var further = Extreme switch
         {
             Extreme.ManyElements => Growth(random),
-            Extreme.ManyExpired => Growth(random).Concat(Group.Name is "generic" or "search" ? ExpiringKeys() : []),
+            Extreme.ManyExpired => Growth(random).Concat(Group.Name is "generic" or "search" or "other" ? ExpiringKeys() : []),
             Extreme.ManyRules => [["ACL", "SETUSER", "", User, "+@all", .. Enumerable.Range(0, Count / 64).SelectMany(RulesOf), "~?*"]],
             _ => [],
         };
