@@ -46,13 +46,15 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
     /// <summary>The steps that a repetition may take for each byte of the size.</summary>
     private const int StepsPerByte = 8;
 
+    private const long StepsMax = 1L << 40;
+
     /// <summary>The memory that is left for a probe that is meant to run out of it.</summary>
     private const int ScarceBytes = 8 * 1024;
 
     private static readonly LuaEnvironment Environment = CreateEnvironment();
 
     [ThreadStatic]
-    private static Action? _onMark;
+    private static LuaBody? _onMark;
 
     public static LuaTable Globals => Environment.Globals;
 
@@ -77,7 +79,7 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
                 local function try(...) {{statement}} end
                 local function at(level)
                   if level > 0 then at(level - 1) return end
-                  mark()
+                  mark(gcinfo())
                   for i = 1, {{Repetitions}} do pcall(try) mark() end
                 end
                 at({{(Operands.Contains("depth") ? "N / 32" : "0")}})
@@ -93,30 +95,34 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
     {
         var (calls, script, costs) = (new ScriptCalls(), LuaScript.Compile(Source), new List<Cost>(Repetitions));
         var machine = new LuaMachine(Environment) { Host = calls };
-        var limits = new LuaLimits(long.MaxValue, Limits.OrdinaryMemoryBytesMax) { Prices = Features.Current.ScriptPrices };
+        var limits = new LuaLimits(StepsMax, Limits.OrdinaryMemoryBytesMax) { Prices = Features.Current.ScriptPrices, Metering = metering };
         Cost? start = null;
         _onMark = Mark;
-        machine.Begin(limits with { Metering = metering });
+        machine.Begin(limits);
         machine.Globals["N"] = size;
         var isLibrary = Statement.Contains("register_function", StringComparison.Ordinal);
         var outcome = isLibrary ? calls.Register(machine, script, out _) : machine.Run(script);
         Assert.True(start is not null && outcome.Status != LuaStatus.Failed, $"{this}: {outcome.Message}");
-        if (!outcome.IsReturned) Mark();
+        if (!outcome.IsReturned) costs.Add(Cost.Read(outcome.Steps * ScriptEngine.WorkPerStep) - start.Value);
         return costs;
 
-        void Mark()
+        void Mark(ref LuaCall call)
         {
-            var meter = machine.Meter;
-            if (Cost.Read(-meter.StepsLeft * ScriptEngine.WorkPerStep) - start is { } cost) costs.Add(cost);
-            meter.StepsLeft = (long)StepsPerByte * size;
-            if (lacksMemory)
+            if (start is { } since)
             {
-                meter.BytesLeft = ScarceBytes;
-                meter.Live!.Keep(LuaValue.Nil, limits.Bytes);
+                costs.Add(Read(call) - since);
+            }
+            else
+            {
+                // The first mark receives the kilobytes that the values take. It uses up what the statement is not meant to have.
+                if (lacksMemory) call.Keep(LuaValue.Nil, (int)(limits.Bytes - (1024 * call.Integer(0)) - ScarceBytes));
+                call.Work(call.StepsLeft - ((long)Repetitions * StepsPerByte * size));
             }
 
-            start = Cost.Read(-meter.StepsLeft * ScriptEngine.WorkPerStep);
+            start = Read(call);
         }
+
+        static Cost Read(in LuaCall call) => Cost.Read((StepsMax - call.StepsLeft) * ScriptEngine.WorkPerStep);
     }
 
     public override string ToString() => $"{Statement} with {string.Join(", ", Operands)}";
@@ -124,7 +130,7 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
     private static LuaEnvironment CreateEnvironment()
     {
         var environment = RedisLibrary.CreateEnvironment();
-        environment.Globals["mark"] = new LuaHostFunction("mark", static (ref _) => _onMark!());
+        environment.Globals["mark"] = new LuaHostFunction("mark", static (ref call) => _onMark!(ref call));
         return environment;
     }
 
