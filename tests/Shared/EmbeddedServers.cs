@@ -161,8 +161,12 @@ internal class EmbeddedServers : IAsyncDisposable
         TestScope.DeleteUnlessFailed(Folder);
     }
 
+    /// <summary>
+    /// A server that is stopped while it joins Akka.NET's cluster cannot leave, and no member comes up until it has been downed. A test's
+    /// wait must outlast that.
+    /// </summary>
     private static KeyValueStoreOptions MakePatient(KeyValueStoreOptions options) =>
-        options with { RequestTimeout = Wait.Timeout, StartupTimeout = Wait.Timeout, DownAfter = Wait.Timeout };
+        options with { RequestTimeout = Wait.Timeout, StartupTimeout = Wait.Timeout, DownAfter = Wait.Timeout / 3 };
 
     private async Task<byte[]?> ReadListingAsync(int number) => (await this[number].ExecuteAsync("SHARD", ["STATE"])).AsList()[1].AsBytes();
 }
