@@ -70,6 +70,9 @@ public sealed class ScenarioTests
         ["servers do not take turns at eviction's room"] =
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
         ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
+        ["a script's live memory includes cached code"] = (CommandMemoryScenarios.ScriptMakesGarbage, CommandMemoryScenarios.Plan, "R18"),
+        ["a document is indexed with its server's own memory"] =
+            (CommandMemoryScenarios.DocumentNeedsTooMuchMemory, CommandMemoryScenarios.Plan, "R18"),
         ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheFloor, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
         ["an entry does not wait for a repair"] = (
@@ -237,6 +240,11 @@ public sealed class ScenarioTests
     [InlineData("any server switches tiering")]
     [InlineData("an entry does not wait for a repair")]
     public void Broken_tiering_rule_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Theory]
+    [InlineData("a script's live memory includes cached code")]
+    [InlineData("a document is indexed with its server's own memory")]
+    public void Memory_limit_that_differs_between_replicas_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
     public void Old_versions_beyond_their_share_are_caught() => AssertCaught("applying does not wait for memory");

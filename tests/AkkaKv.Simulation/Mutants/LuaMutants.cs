@@ -5,9 +5,11 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>Mutants in which one Lua library function behaves differently on one server.</summary>
+/// <summary>Mutants in which Lua behaves differently on one server.</summary>
 internal static class LuaMutants
 {
+    private const string Prototype = "AkkaKv.Lua.Prototype, AkkaKv.Lua";
+
     private static readonly LuaHostFunction Backwards = new("next", static (ref call) =>
     {
         var (table, key) = (call.Table(0), call[1]);
@@ -36,6 +38,15 @@ internal static class LuaMutants
         call.Push(table);
     });
 
+    /// <summary>Makes the count of live memory include compiled code, from the moment at which one server has it in its cache.</summary>
+    public static void CountCachedCode(SimulatedServer server)
+    {
+        const int Uncounted = -1;
+        if (server.Id.Ordinal != 1 || server.Replica?.State is not { } state) return;
+        foreach (var script in ScriptsOf(MutantCatalog.DatabasesOf(state).Scripts.Compiled).Values)
+            SetMark(MainOf(script.Lua!), Uncounted);
+    }
+
     private static Action<SimulatedServer> With(string? library, string name, LuaBody body)
     {
         var environment = RedisLibrary.CreateEnvironment();
@@ -52,4 +63,14 @@ internal static class LuaMutants
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_machine")]
     private static extern ref LuaMachine MachineOf(ScriptEngine engine);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_scripts")]
+    private static extern ref Dictionary<ulong, CompiledScript> ScriptsOf(ScriptCache cache);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Main")]
+    [return: UnsafeAccessorType(Prototype)]
+    private static extern object MainOf(LuaScript script);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Mark")]
+    private static extern void SetMark([UnsafeAccessorType(Prototype)] object prototype, int mark);
 }

@@ -209,6 +209,7 @@ internal static class MutantCatalog
             AfterReplicaStep = LuaMutants.WithReversedPairs,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
+        new("a script's live memory includes cached code") { AfterReplicaStep = LuaMutants.CountCachedCode },
         new("a restarted server republishes script messages", "R24: .* published twice")
         {
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,

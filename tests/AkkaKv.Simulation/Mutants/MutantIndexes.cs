@@ -87,6 +87,11 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
         public override bool TryComplete(LiveIndex index, long bytesMax, bool countsAll) => base.TryComplete(index, Room.All, countsAll);
     }
 
+    internal sealed class UsesOwnDocumentMemory(KeyValueState state) : MutantIndexes(state)
+    {
+        public override void SetDocumentMemory(int bytes) => base.SetDocumentMemory(DocumentMemory.BytesMax);
+    }
+
     internal sealed class ChargesOwnBacklog(KeyValueState state) : MutantIndexes(state)
     {
         public override void BeginEntry(Entry entry, bool isOffThread)

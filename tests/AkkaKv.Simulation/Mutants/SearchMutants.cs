@@ -47,6 +47,14 @@ internal static class SearchMutants
         {
             Indexes = static state => new MutantIndexes.UsesOwnRoom(state),
         },
+        new("a document is indexed with its server's own memory")
+        {
+            AfterReplicaStep = static server =>
+            {
+                if (server is { Id.Ordinal: 1, Replica.State: var state })
+                    MutantIndexes.Install(state, static state => new MutantIndexes.UsesOwnDocumentMemory(state));
+            },
+        },
         Of("a query in the log pays for its server's backlog", Divergence) with
         {
             Indexes = static state => new MutantIndexes.ChargesOwnBacklog(state),
