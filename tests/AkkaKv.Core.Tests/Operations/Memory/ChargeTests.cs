@@ -1,12 +1,12 @@
 using System.Text.RegularExpressions;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations.Memory;
 
 /// <summary>
 /// Compares what commands pay with the real heap (rule R27). Each case first runs with ample memory, and then under limits that are too
-/// small for what it took. There it must be refused in time, or make do with less.
+/// small for what it took. There it must be refused in time, or make do with less. The search in <c>Costs</c> covers every
+/// command, but cannot tell live memory from garbage, so the commands that hold much have cases here.
 /// </summary>
 [Collection(nameof(MemoryTests))]
 [Trait("Speed", "Slow")]
@@ -29,16 +29,6 @@ public sealed partial class ChargeTests
     public static TheoryData<string> Sections => [.. Cases.Select(static one => one.Section).Distinct()];
 
     private static IEnumerable<ChargeCase> Cases => ChargeCase.All.Where(static one => one.IsEssential || LongRun.IsOn);
-
-    /// <summary>The servers bound what they submit themselves. The commands that wrap others are the routes of each case.</summary>
-    [Fact]
-    public void EveryCommandOfClientsHasACase()
-    {
-        const CommandFlags OfServers = CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Staging;
-        var missing = OperationTable.All.Where(static operation => !operation.Is(OfServers))
-            .Except(ChargeCase.All.SelectMany(static one => one.Operations)).Select(static operation => operation.Name).ToList();
-        Assert.True(missing.Count == 0, $"Add these commands to charges.txt: {string.Join(' ', missing)}");
-    }
 
     [Theory]
     [MemberData(nameof(Sections))]
