@@ -66,7 +66,9 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
         JsonNode status;
         try
         {
-            status = server.Id == store.Options.ServerId ? ServerStatus.Create(store, events) : await FetchAsync(server, authorization);
+            status = server.Id == store.Options.ServerId
+                ? ServerStatus.Create(store, events, authorization)
+                : await FetchAsync(server, authorization);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or System.Text.Json.JsonException)
         {

@@ -111,7 +111,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             case "/page.js" or "/indexes.js":
                 return (StatusCodes.Status200OK, "text/javascript; charset=utf-8", ReadResource(request.Path.Value[1..]));
             case "/status":
-                return (StatusCodes.Status200OK, Json, ServerStatus.Create(store, events).ToJsonString());
+                return (StatusCodes.Status200OK, Json, ServerStatus.Create(store, events, request.Headers.Authorization).ToJsonString());
             case "/cluster":
                 return (StatusCodes.Status200OK, Json, await _cluster.GetAsync($"{request.Headers.Authorization}").ConfigureAwait(false));
             case "/shards":

@@ -20,13 +20,11 @@ internal static class HttpLogin
 
     /// <param name="users">All ACL users.</param>
     /// <param name="authorization">The Authorization header; null if there is none.</param>
-    public static bool Allows(UserList users, string? authorization)
-    {
-        if (users.Find(User.DefaultName) is { IsOpen: true })
-            return true;
-        return Read(authorization) is { } login && users.Find(login.User) is { } user
-            && user.IsPassword(Encoding.UTF8.GetBytes(login.Password));
-    }
+    public static bool Allows(UserList users, string? authorization) => ViewersOf(users, authorization).Any();
+
+    /// <summary>Returns true if the viewer may see the server's log, whose lines can name any key (rule R39).</summary>
+    public static bool AllowsEvents(UserList users, string? authorization) =>
+        ViewersOf(users, authorization).Any(static user => user.Selectors.Any(static selector => selector.AllowsAllKeys(KeyRights.Read)));
 
     /// <summary>Returns a server's own client address with the viewer's credentials, so that the viewer's permissions apply.</summary>
     public static ServerAddress ToClientAddress(KeyValueStoreOptions options, string? authorization) =>
@@ -48,5 +46,17 @@ internal static class HttpLogin
         var credentials = Convert.FromBase64String(authorization[Scheme.Length..]);
         var parts = BoundedText.Utf8(credentials, HttpConnectionLimit.InputBytesMax).Split(':', 2);
         return parts is [var user, var password] ? (user.Length == 0 ? User.DefaultName : user, password) : null;
+    }
+
+    /// <summary>Returns the users as whom a request may act: the default user if it has no password, and that of a valid login.</summary>
+    private static IEnumerable<User> ViewersOf(UserList users, string? authorization)
+    {
+        if (users.Find(User.DefaultName) is { IsOpen: true } open)
+            yield return open;
+        if (Read(authorization) is { } login && users.Find(login.User) is { } user
+            && user.IsPassword(Encoding.UTF8.GetBytes(login.Password)))
+        {
+            yield return user;
+        }
     }
 }

@@ -10,8 +10,10 @@ namespace AkkaKv.Server.Http;
 /// <summary>Builds the JSON status of this server, which the status pages of all servers show.</summary>
 internal static class ServerStatus
 {
-    public static JsonObject Create(KeyValueStore store, RecentEvents events)
+    /// <param name="authorization">The viewer's Authorization header.</param>
+    public static JsonObject Create(KeyValueStore store, RecentEvents events, string? authorization)
     {
+        var shownEvents = HttpLogin.AllowsEvents(store.Users, authorization) ? events.All : [];
         var (options, statistics) = (store.Options, store.ReadStatistics());
         var status = statistics.Status;
         var problems = Diagnosis.Of(status, Liveness.LongestStall(store.View, store.Gateway), store.Servers.IdOf);
@@ -55,7 +57,7 @@ internal static class ServerStatus
             ["syncTime"] = statistics.Disk.SyncTime.TotalSeconds,
             ["reads"] = Flatten(statistics.Gateway.Times(ofWrites: false)),
             ["writes"] = Flatten(statistics.Gateway.Times(ofWrites: true)),
-            ["events"] = new JsonArray([.. events.All.Select(logged => (JsonNode)new JsonArray(
+            ["events"] = new JsonArray([.. shownEvents.Select(logged => (JsonNode)new JsonArray(
                 new DateTimeOffset(logged.Time).ToUnixTimeMilliseconds(), logged.Level.ToString().ToLowerInvariant(), logged.Text))]),
         };
         if (statistics.Storage.Tiering is { } tiering)

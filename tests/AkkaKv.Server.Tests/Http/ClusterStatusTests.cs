@@ -1,8 +1,10 @@
+using System.Text;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Hosting;
 using AkkaKv.Server.Http;
+using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Server.Tests.Http;
 
@@ -19,6 +21,30 @@ public sealed class ClusterStatusTests
 
         Assert.Contains("\"ready\":false,\"state\":\"searching\",\"leader\":null", status, StringComparison.Ordinal);
         Assert.Contains("akkakv_ready 0\n", PrometheusWriter.Write(store), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("admin", true)]
+    [InlineData("reader", true)]
+    [InlineData("tenant", false)]
+    [InlineData("writer", false)]
+    public async Task Log_events_need_read_access_to_all_keys(string user, bool areShown)
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllLines(
+            folder.At("users"),
+            ["user default off", "user admin on >p ~* +@all", "user reader on >p (%R~*)", "user tenant on >p ~app:* +@all",
+                "user writer on >p %W~* +@all"]);
+        var options = SettingsReader.Parse($"akkakv.servers = [{Sample.Server(1, 1, 2, 3)}]", "test").For(1);
+        using var store = new KeyValueStore(options with { UsersFile = folder.At("users") });
+        using var events = new RecentEvents();
+        using var cluster = new ClusterStatus(store, events);
+        events.Log(LogLevel.Error, default, "The value of the key 'secret:1' is damaged", null, static (text, _) => text);
+        var authorization = "Basic " + Convert.ToBase64String(Encoding.ASCII.GetBytes($"{user}:p"));
+
+        string[] routes = [ServerStatus.Create(store, events, authorization).ToJsonString(), await cluster.GetAsync(authorization)];
+
+        Assert.All(routes, json => Assert.Equal(areShown, json.Contains("secret:1", StringComparison.Ordinal)));
     }
 
     [Fact]
