@@ -20,7 +20,7 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
 
     private volatile ClientState? _client = client;
 
-    /// <summary>The last user that <see cref="MayTrack"/> the prefixes.</summary>
+    /// <summary>The last user that <see cref="Authorize"/> has allowed the prefixes.</summary>
     private volatile User? _allowedUser;
     private int _keysOfCommand;
 
@@ -68,9 +68,9 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
     public static long BytesOf(IEnumerable<byte[]> prefixes) =>
         prefixes.Sum(static prefix => Subscriptions.EntryBytes + (2L * prefix.Length));
 
-    /// <summary>Returns true if a user may have tracking on. Its prefixes reach keys that it does not name (rule R39).</summary>
-    public static bool MayTrack(User user, byte[][] prefixes) =>
-        user.Authorize(CommandTable.Tracking, Request.Arguments, new KeyReach(prefixes)) is null;
+    /// <summary>Returns null if a user may have tracking on. Its prefixes reach keys that it does not name (rule R39).</summary>
+    public static Denial? Authorize(User user, byte[][] prefixes) =>
+        user.Authorize(CommandTable.Tracking, Request.Arguments, new KeyReach(prefixes));
 
     /// <summary>
     /// Returns true if the server's current users allow the client to learn that some keys have changed. This is decided for each message,
@@ -82,7 +82,7 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
             return false;
         if (user.IsUnrestricted)
             return true;
-        if (!ReferenceEquals(user, _allowedUser) && !MayTrack(user, Prefixes))
+        if (!ReferenceEquals(user, _allowedUser) && Authorize(user, Prefixes) is not null)
             return false;
         _allowedUser = user;
         return IsBroadcast || Array.TrueForAll(changed, key => user.MayKnowOf(key));

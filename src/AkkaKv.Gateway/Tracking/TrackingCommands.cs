@@ -160,8 +160,13 @@ internal static class TrackingCommands
         if (isBroadcast && prefixes.Count == 0 && before is null)
             prefixes.Add([]);
         byte[][] allPrefixes = [.. before?.Prefixes ?? [], .. prefixes];
-        if (!Tracker.MayTrack(context.Client.User!, allPrefixes))
-            return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
+        var user = context.Client.User!;
+        if (Tracker.Authorize(user, allPrefixes) is { } denial)
+        {
+            context.Gateway.Denials.Add(denial, user.Name, context);
+            return denial.ToError(user.Name); // Invalidations would reveal forbidden key names.
+        }
+
         if (!context.Client.Memory.TryKeep(Tracker.BytesOf(prefixes)))
             return context.Gateway.ClientMemory.Error;
         tracker = new Tracker(context.Gateway.TrackedKeys, context.Client)

@@ -23,6 +23,7 @@ public sealed class AclCommandTests
         Assert.Equal("-NOPERM No permissions to access a channel", joe.Do("PUBLISH", "other", "x"));
         Assert.Equal("-NOPERM No permissions to access a channel", joe.Do("PSUBSCRIBE", "n*"));
         Assert.Equal("-NOPERM No permissions to access a key", joe.Do("CLIENT", "TRACKING", "on", "BCAST"));
+        Assert.Contains("object, *,", admin.Do("ACL", "LOG", "1"), StringComparison.Ordinal);
         Assert.Contains("config|set", admin.Do("ACL", "LOG"), StringComparison.Ordinal);
         Assert.Equal("OK", admin.Do("ACL", "LOG", "RESET"));
         Assert.Equal("[]", admin.Do("ACL", "LOG"));
