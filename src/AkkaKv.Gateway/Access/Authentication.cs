@@ -18,6 +18,7 @@ internal sealed class Authentication
     /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
     private UserList? _users;
     private long _unauthenticatedSince;
+    private bool _hasLoggedOut;
 
     /// <summary>The hash of the password with which the client logged in; null if it gave none.</summary>
     private string? _passwordHash;
@@ -54,6 +55,9 @@ internal sealed class Authentication
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; }
 
+    /// <summary>True if the client has a user, or had one before a RESET. Any other client gets only small buffers.</summary>
+    public bool IsKnown => User is not null || _hasLoggedOut;
+
     /// <summary>True after <see cref="LogInPermanently"/>.</summary>
     public bool IsPermanent { get; private set; }
 
@@ -89,7 +93,7 @@ internal sealed class Authentication
     public void LogOut(long now)
     {
         if (User is not null)
-            _unauthenticatedSince = now; // An unauthenticated client cannot extend its login timeout.
+            (_unauthenticatedSince, _hasLoggedOut) = (now, true); // An unauthenticated client cannot extend its login timeout.
         SetLogin(_monitor.ImplicitUser, passwordHash: null);
     }
 

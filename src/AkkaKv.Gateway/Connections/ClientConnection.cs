@@ -317,6 +317,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                     ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                     return;
                 case ProcessorStep.Wait:
+                    if (_processor.Waits.Current.Reason == WaitReason.Command)
+                        _sender.RequireFlush(); // This wait has no bound, and a waiting client is neither read ahead nor found stalled.
                     if (!TrySendWithMessages())
                         return;
                     _processor.ReleaseReplies();

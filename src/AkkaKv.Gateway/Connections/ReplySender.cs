@@ -20,6 +20,9 @@ internal sealed class ReplySender(
     /// <summary>Reading ahead begins when a client has read no replies for this many milliseconds.</summary>
     private const int ReadAheadAfterMilliseconds = 10;
 
+    /// <summary>Replies that are longer than their requests are set aside up to the memory for clients, divided by this number.</summary>
+    private const int AdvanceDivisor = 4;
+
     private readonly ClientState _client = processor.Client;
     private volatile bool _isReadAheadSuspended;
 
@@ -91,15 +94,16 @@ internal sealed class ReplySender(
     /// </summary>
     /// <remarks>
     /// Commands run while the unsent replies are shorter than the requests that they have replaced, so a pipeline of writes costs only its
-    /// replies. They also run while the replies are shorter than the requests that wait, because short replies may follow long ones. A
-    /// client therefore holds at most twice the smaller of its requests and its replies, plus the replies of one step.
+    /// replies. Short replies may follow long ones, so commands also run while the replies are shorter than the requests that wait, up to
+    /// a share of the memory for clients. A pipeline therefore takes at most that share more than its requests, plus one step's replies.
     /// </remarks>
     public bool TrySetAside()
     {
-        if (!_hasReadAhead || _mustFlush || _client.User is null || processor.Waits.IsDraining || IsThrottled(loop.Now))
+        if (!_hasReadAhead || _mustFlush || !_client.Authentication.IsKnown || processor.Waits.IsDraining || IsThrottled(loop.Now))
             return false;
         var replies = processor.Replies;
-        if (socket.SetAsideBytes + replies.Length > Math.Max(ExecutedBytes - _executedBefore, InputBytes))
+        var advanceBytes = Math.Min(InputBytes, clientMemory.Limit / AdvanceDivisor);
+        if (socket.SetAsideBytes + replies.Length > Math.Max(ExecutedBytes - _executedBefore, advanceBytes))
             return false;
 
         processor.ReplaceReplies(socket.SetAside(replies));
@@ -131,7 +135,7 @@ internal sealed class ReplySender(
     /// <summary>Watches the socket for writability, and for input if the client does not read.</summary>
     public void Watch()
     {
-        socket.Watch(_client.User is not null && ShouldReadAhead(loop.Now) ? NativeSocket.In | NativeSocket.Out : NativeSocket.Out);
+        socket.Watch(_client.Authentication.IsKnown && ShouldReadAhead(loop.Now) ? NativeSocket.In | NativeSocket.Out : NativeSocket.Out);
         if (loop.Now < _readsAheadAt)
             timer.Schedule(_readsAheadAt);
     }

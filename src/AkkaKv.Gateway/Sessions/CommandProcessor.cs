@@ -188,7 +188,7 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep ProcessRequest()
     {
         var outputBytesMax = _isMemoryShort ? ClientMemory.ShortBytesMax : OutputBytesMax;
-        if (Replies.Length >= (Client.User is null ? UnauthenticatedOutputBytesMax : outputBytesMax))
+        if (Replies.Length >= (Client.Authentication.IsKnown ? outputBytesMax : UnauthenticatedOutputBytesMax))
             return ProcessorStep.Send;
         if (_writes.Batch.HasDeferred)
             return _writes.IsSlotPaused ? WaitForSlot() ?? RefuseDeferred() : Waits.Submit();

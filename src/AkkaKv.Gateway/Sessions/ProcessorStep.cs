@@ -2,7 +2,7 @@ namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
 /// What a <see cref="CommandProcessor"/> needs from its connection before it can advance. Where a step sends the replies, the connection
-/// may set them aside instead, except in <see cref="Flush"/> and <see cref="Close"/>.
+/// may set them aside instead, except in <see cref="Flush"/>, in <see cref="Close"/>, and before a blocking command waits.
 /// </summary>
 internal enum ProcessorStep
 {

@@ -21,19 +21,23 @@ public class UnreadPipelineTests : TransportTestBase
     [InlineData("read")]
     [InlineData("transaction")]
     [InlineData("wait")]
+    [InlineData("login")]
     [InlineData("half-close")]
     public void Long_requests_with_short_replies_are_executed_before_the_client_reads(string kind)
     {
-        using var fixture = Open(WithMemory(16 * MiB));
+        using var fixture = Open(WithMemory(32 * MiB));
         var (client, other) = (FillSocket(fixture), fixture.Connect());
+        if (kind == "login")
+            other.Run("ACL SETUSER default >secret => OK");
         var text = kind == "long write" ? new string('w', MiB) : Value;
-        var steps = 32 * MiB / text.Length;
+        var steps = 64 * MiB / text.Length;
         var set = RawClient.Wire("SET", "b", text);
         (string Request, string Reply) Step(int i) => kind switch
         {
             "read" => (RawClient.Wire("EXISTS", text) + "INCR n\r\n", $":0\r\n:{i}\r\n"),
             "transaction" => ($"MULTI\r\n{set}INCR n\r\nEXEC\r\n", $"+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:{i}\r\n"),
-            "wait" when i % 128 == 0 => ($"BLPOP none 0.02\r\n{set}INCR n\r\n", $"*-1\r\n+OK\r\n:{i}\r\n"),
+            "wait" when i % 128 == 0 => ($"CLIENT PAUSE 20 WRITE\r\n{set}INCR n\r\n", $"+OK\r\n+OK\r\n:{i}\r\n"),
+            "login" when i % 128 == 0 => ($"RESET\r\nAUTH secret\r\n{set}INCR n\r\n", $"+RESET\r\n+OK\r\n+OK\r\n:{i}\r\n"),
             _ => (set + "INCR n\r\n", $"+OK\r\n:{i}\r\n"),
         };
 
@@ -50,10 +54,11 @@ public class UnreadPipelineTests : TransportTestBase
         Assert.Equal(0, other.Info("stats", "evicted_clients"));
     }
 
+    /// <summary>The requests take five eighths of the memory for clients.</summary>
     [Fact]
     public void Short_requests_with_long_replies_wait_for_the_client_to_read()
     {
-        const int Reads = 300_000;
+        const int Reads = 1_500_000;
         using var fixture = Open(WithMemory(16 * MiB));
         var client = FillSocket(fixture);
         var requests = Repeat("GET a\r\n", Reads);
@@ -62,7 +67,7 @@ public class UnreadPipelineTests : TransportTestBase
         var state = StateOf(fixture);
         Assert.True(SpinWait.SpinUntil(
             () => state.Connection.Status is { AwaitsClient: true } status && status.BytesReceived > requests.Length, RawClient.Timeout));
-        Assert.InRange(state.HeldBytes, requests.Length * 9 / 10, (2 * requests.Length) + MiB);
+        Assert.InRange(state.HeldBytes, requests.Length * 9 / 10, requests.Length + (5 * MiB));
         for (var i = 0; i < 3 * FillingReads; i++)
             client.Expect(ValueReply);
     }
@@ -101,35 +106,52 @@ public class UnreadPipelineTests : TransportTestBase
     }
 
     [Fact]
-    public void Replies_that_were_set_aside_arrive_while_a_later_command_is_blocked()
+    public void Pipeline_can_be_sent_whole_while_one_of_its_commands_is_blocked()
     {
         const int Writes = 200;
         using var fixture = Open();
         var (client, other) = (FillSocket(fixture), fixture.Connect());
-        fixture.SendAndBlock(Repeat(RawClient.Wire("SET", "b", Value), Writes) + "BLPOP list 0", client);
+        var writes = Repeat(RawClient.Wire("SET", "b", Value), Writes);
+        client.Send(writes + "BLPOP list 0\r\n" + writes);
 
         ExpectFilling(client);
         client.Expect(Repeat("+OK\r\n", Writes));
         other.Run("RPUSH list x => 1");
         Assert.Equal("[list, x]", client.Read().ToString());
+        client.Expect(Repeat("+OK\r\n", Writes));
+    }
+
+    [Fact]
+    public void Blocked_client_that_never_reads_is_evicted_for_another_command()
+    {
+        using var fixture = Open(WithMemory(32 * MiB));
+        var (client, other) = (fixture.Connect(), fixture.Connect());
+        client.Socket.ReceiveBufferSize = 256 * 1024;
+        other.Run("SETRANGE long 7999999 x => 8000000");
+        client.Send(Repeat(RawClient.Wire("ECHO", Value) + RawClient.Wire("EXISTS", Value), 400) + "BLPOP list 0\r\n");
+        Assert.True(SpinWait.SpinUntil(() => StateOf(fixture).LastCommand?.Name == "blpop", RawClient.Timeout));
+
+        other.Send("MGET long long\r\n");
+        Assert.Equal([8_000_000, 8_000_000], other.Read().Items.Select(static item => item.Bytes.Length));
+        Assert.True(SpinWait.SpinUntil(() => other.Info("stats", "evicted_clients") == 1, RawClient.Timeout));
     }
 
     [Fact]
     public void Command_that_needs_the_memory_of_earlier_replies_waits_for_the_client_to_read()
     {
         const int Echoes = 200, Lookups = 400;
-        using var fixture = Open(WithMemory(32 * MiB));
+        using var fixture = Open(WithMemory(42 * MiB));
         var (client, other) = (FillSocket(fixture), fixture.Connect());
         other.Run("SETRANGE long 7999999 x => 8000000");
         var request = RawClient.Wire("ECHO", Value[..16_000]);
-        client.Send(Repeat(request, Echoes) + Repeat(RawClient.Wire("EXISTS", Value), Lookups) + "MGET long long long\r\n");
+        client.Send(Repeat(request, Echoes) + Repeat(RawClient.Wire("EXISTS", Value), Lookups) + "MGET long long long long\r\n");
         var state = StateOf(fixture);
         Assert.True(SpinWait.SpinUntil(
             () => state.LastCommand?.Name == "mget" && state.Connection.Status.AwaitsClient, RawClient.Timeout));
 
         ExpectFilling(client);
         client.Expect(Repeat(Bulk(Value[..16_000]), Echoes) + Repeat(":0\r\n", Lookups));
-        Assert.Equal([8_000_000, 8_000_000, 8_000_000], client.Read().Items.Select(static item => item.Bytes.Length));
+        Assert.Equal(Enumerable.Repeat(8_000_000, 4), client.Read().Items.Select(static item => item.Bytes.Length));
     }
 
     [Theory]
