@@ -61,7 +61,7 @@ public sealed class LoginTests(SeparateStore separate)
 
     /// <summary>The first rules are the documented ones. With the second, a watch gets no invalidations.</summary>
     [Theory]
-    [InlineData("&__redis__:invalidate +@connection +@read +@write +@scripting +subscribe +time +cluster", true)]
+    [InlineData("&__redis__:invalidate +@connection +@read +@write +@scripting +subscribe +time +cluster -flushall -flushdb -swapdb", true)]
     [InlineData("+echo +ping +@read +@write +@scripting +time +cluster", false)]
     public async Task User_has_the_whole_API_on_its_keys(string rules, bool isTracked)
     {
