@@ -16,7 +16,11 @@ public sealed partial class LuaMachine
     /// <summary>The source line at which the last error was raised.</summary>
     private int _errorLine;
 
+    /// <summary>The frame of the running instruction. Code that a host function can reach uses <see cref="CallingFrame"/>.</summary>
     private Frame TopFrame => _current.Frames[_current.Depth - 1];
+
+    /// <summary>The top frame if it is that of a Lua function. A coroutine that runs a host function has none at all.</summary>
+    private Frame? CallingFrame => _current.Depth > 0 && TopFrame is { Kind: FrameKind.Lua } frame ? frame : null;
 
     /// <summary>Raises an error, without an exception unless it has to cross a host function.</summary>
     /// <param name="error">The error value.</param>
@@ -113,8 +117,7 @@ public sealed partial class LuaMachine
     /// </summary>
     private int? OperandOfCall()
     {
-        var frame = TopFrame;
-        if (frame.Kind != FrameKind.Lua || frame.Pc == 0) return null;
+        if (CallingFrame is not { Pc: > 0 } frame) return null;
         var instruction = frame.Closure!.Prototype.Code[frame.Pc - 1];
         return instruction.Code is Opcode.Call or Opcode.TailCall ? instruction.A : null;
     }
@@ -122,8 +125,7 @@ public sealed partial class LuaMachine
     /// <summary>Creates the error for an operation on a value of the wrong type.</summary>
     private LuaException TypeError(string action, in LuaValue value, int? operand)
     {
-        var frame = TopFrame;
-        var name = frame.Kind == FrameKind.Lua && operand is { } known ? frame.Closure!.Prototype.NameOf(frame.Pc - 1, known) : null;
+        var name = CallingFrame is { } frame && operand is { } known ? frame.Closure!.Prototype.NameOf(frame.Pc - 1, known) : null;
         return name is { } source
             ? new LuaException($"attempt to {action} {source.Kind} '{source.Name}' (a {value.TypeName} value)")
             : new LuaException($"attempt to {action} a {value.TypeName} value");
