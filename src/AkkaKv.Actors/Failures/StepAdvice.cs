@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors;
@@ -18,6 +19,7 @@ internal sealed class StepAdvice(IEnumerable<string> recoverOptions)
     public static void NameCommand(MessageBuffer text, in RunningStep step)
     {
         if (step.Command is ScriptEnvelope) text.Text("EVAL/FCALL"u8);
+        else if (step.Command is Transaction) text.Text("MULTI/EXEC"u8);
         else foreach (var letter in step.Command!.Name) text.Letter((byte)(letter is >= 'a' and <= 'z' ? letter - 'a' + 'A' : letter));
     }
 

@@ -1,12 +1,13 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 
 namespace AkkaKv.Core.State;
 
 /// <summary>Sees a command that a replay leaves out. That of an upload is the uploaded command.</summary>
-/// <param name="isRetry">True if the command is left out only because it equals an earlier one.</param>
+/// <param name="isRetry">True if the command is left out only because it repeats an earlier one.</param>
 internal delegate void SkipObserver(CommandPosition position, in OperationFrame command, bool isRetry);
 
 /// <summary>
@@ -14,7 +15,7 @@ internal delegate void SkipObserver(CommandPosition position, in OperationFrame 
 /// runs, and its session rejects a second copy of the request (rule R9). The result differs from that of the log, so only a new cluster may
 /// continue from it.
 /// </summary>
-/// <param name="skipsRetries">True to leave out every later command that equals a skipped one, as a client's retry does.</param>
+/// <param name="skipsRetries">True to leave out every later command that equals a skipped one, or that calls the same script.</param>
 internal class SkippedCommands(bool skipsRetries, SkipObserver observer)
 {
     public const string Error = "ERR the command was left out by a recovery";
@@ -73,8 +74,11 @@ internal class SkippedCommands(bool skipsRetries, SkipObserver observer)
         }
 
         if (wrapsOthers) return;
-        _hash.Append(MemoryMarshal.AsBytes<int>([command.Operation.Code, command.Database, command.Arguments.Count]));
-        for (var i = 1; i < command.Arguments.Count; i++)
+
+        // An application calls a faulty script with ever different keys, and each call would need a replay of its own.
+        var count = command.Operation is ScriptOperation ? 2 : command.Arguments.Count;
+        _hash.Append(MemoryMarshal.AsBytes<int>([command.Operation.Code, command.Database, count]));
+        for (var i = 1; i < count; i++)
         {
             _hash.Append(MemoryMarshal.AsBytes<int>([command.Arguments[i].Length]));
             _hash.Append(command.Arguments[i]);

@@ -32,7 +32,7 @@ public sealed class SkippedCommandsTests
     }
 
     [Fact]
-    public void Retry_is_recognized_in_an_envelope_but_not_with_other_arguments()
+    public void Script_is_recognized_in_an_envelope_and_with_other_keys()
     {
         var script = new OperationWriter();
         script.Add("EVAL", Script, "1", "count");
@@ -41,9 +41,20 @@ public sealed class SkippedCommandsTests
 
         Assert.Equal(Skipped, _log.Do("EVAL", Script, "1", "count"));
         Assert.Equal(Skipped, _log.Run(writer => ScriptOnAnyKeys.Write(writer, script.Written)));
-        Assert.Equal("1", _log.Do("EVAL", Script, "1", "other"));
-        Assert.Equal("1", _log.Do("EVAL", Script, "1", "coun", "t"));
-        Assert.Equal([false, true], _areRetries);
+        Assert.Equal(Skipped, _log.Do("EVAL", Script, "1", "other", "argument"));
+        Assert.Equal("2", _log.Do("EVAL", Script + " ", "1", "count"));
+        Assert.Equal([false, true, true], _areRetries);
+    }
+
+    [Fact]
+    public void Other_command_is_a_retry_only_with_the_same_arguments()
+    {
+        SkipInNextEntry(number: 0, skipsRetries: true);
+
+        Assert.Equal(Skipped, _log.Do("APPEND", "key", "text"));
+        Assert.Equal(Skipped, _log.Do("APPEND", "key", "text"));
+        Assert.Equal("5", _log.Do("APPEND", "key", "other"));
+        Assert.Equal("5", _log.Do("APPEND", "ke", "ytext"));
     }
 
     [Fact]

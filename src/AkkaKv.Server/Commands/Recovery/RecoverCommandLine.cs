@@ -21,7 +21,7 @@ internal static class RecoverCommandLine
             Description = "Leave out a command that ends or blocks the servers: ENTRY.COMMAND, or an ENTRY that has only one. Repeatable.",
             HelpName = "ENTRY",
         };
-        var retries = Flag("--skip-retries", "Also leave out every later command that equals a skipped one.");
+        var retries = Flag("--skip-retries", "Also leave out later commands that equal a skipped one, or call its script.");
         var config = Config("The cluster's configuration, which lists the servers if they have never changed.");
         var id = new Option<int?>("--server") { Description = "The server's id, if its data does not show it.", HelpName = "ID" };
         var address = new AddressOptions();
