@@ -107,6 +107,7 @@ internal sealed class Channels(ClientMemory memory)
             memory.ChangeBuffers(message.Bytes, 0);
     }
 
-    private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>
+    /// <summary>Matches in a time that is linear in both lengths, because it runs on an event loop for any number of channels.</summary>
+    public static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>
         GlobPattern.Match(pattern, channel, MatchStepsPerByte * (channel.Length + pattern.Length)) == GlobMatch.Yes;
 }

@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -177,7 +176,7 @@ internal static class PubSubCommands
         var found = new List<byte[]>();
         foreach (var subscribers in table.All)
         {
-            if (arguments.Count == 2 || Glob.IsMatch(arguments[2], subscribers.Name))
+            if (arguments.Count == 2 || Channels.IsMatch(arguments[2], subscribers.Name))
                 found.Add(subscribers.Name);
         }
 

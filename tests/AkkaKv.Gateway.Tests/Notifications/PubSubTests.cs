@@ -30,6 +30,7 @@ public sealed class PubSubTests : GatewayTestBase
 
         Assert.Equal("[news, weather]", Sorted(publisher.Request("PUBSUB", "CHANNELS")));
         Assert.Equal("[weather]", publisher.Do("PUBSUB", "CHANNELS", "w*"));
+        Assert.Equal("[weather]", publisher.Do("PUBSUB", "CHANNELS", "*e*[a-h]*r"));
         Assert.Equal("[news]", publisher.Do("PUBSUB", "SHARDCHANNELS"));
         Assert.Equal("[news, 1, none, 0]", publisher.Do("PUBSUB", "NUMSUB", "news", "none"));
         Assert.Equal("[news, 1]", publisher.Do("PUBSUB", "SHARDNUMSUB", "news"));
