@@ -76,4 +76,7 @@ internal sealed class WrappedCoroutine(LuaCoroutine coroutine) : LuaFunction
 internal sealed class Cell
 {
     public LuaValue Value;
+
+    /// <summary>See <see cref="LiveMemory"/>.</summary>
+    public int Mark;
 }

@@ -23,6 +23,8 @@ public sealed class LiveMemoryTests
         "local t = {} for i = 1, 50 do t[i] = -i end table.sort(t, function(a, b) big(1) return a < b end)",
         "local s, t = big(1), {} for i = 1, 1000 do t[i] = s end for i = 1, 200 do big(i) end",
         "local t = {} for i = 1, 2000 do t[i] = {kind = 'constant'} end for i = 1, 200 do big(i) end",
+        "local t, a, b, c, d, e, f = {} for i = 1, 3500 do t[i] = function() return a, b, c, d, e, f end end for i = 1, 200 do big(i) end",
+        "local t, e = {}, {} for i = 1, 100 do t[i] = e end local u = {} for i = 1, 400 do u[i] = t end cjson.encode(u)",
     ];
 
     /// <summary>Scripts that keep twice their limit, each in another place.</summary>

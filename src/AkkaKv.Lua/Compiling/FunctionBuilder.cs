@@ -58,7 +58,7 @@ internal sealed partial class FunctionBuilder
             Code = [.. _code],
             Constants = [.. _constants],
             Functions = [.. _functions],
-            Upvalues = [.. _function.Upvalues.Select(DescribeUpvalue)],
+            Upvalues = CompleteUpvalues(),
             Lines = [.. _lines],
             OperandNames = [.. _names],
             Source = _source,
@@ -69,9 +69,16 @@ internal sealed partial class FunctionBuilder
         };
     }
 
-    private UpvalueDescriptor DescribeUpvalue(Variable variable) => variable.Function == _function.Outer
-        ? new UpvalueDescriptor(true, variable.Register)
-        : new UpvalueDescriptor(false, _function.Outer!.UpvalueIndexes[variable]);
+    private UpvalueDescriptor[] CompleteUpvalues()
+    {
+        var next = 0;
+        foreach (ref var upvalue in _function.Upvalues.AsSpan())
+        {
+            if (upvalue.IsRegister) upvalue = upvalue with { Index = (byte)_function.CapturedLocals[next++].Register };
+        }
+
+        return _function.Upvalues;
+    }
 
     /// <summary>Binds a variable to a register. A captured variable is moved into a cell in that register.</summary>
     private void BindVariable(Variable variable, int register)

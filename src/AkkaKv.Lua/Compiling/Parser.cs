@@ -11,6 +11,9 @@ internal ref partial struct Parser
     private const int LocalsMax = 200;
     private const int UpvaluesMax = 255;
 
+    /// <summary>The surcharge for adding an upvalue to one function.</summary>
+    private const int UpvalueSteps = 6;
+
     /// <summary>The innermost visible variable of each name.</summary>
     private readonly LuaTable _visible;
 
@@ -18,6 +21,7 @@ internal ref partial struct Parser
     private readonly LuaTable _strings;
 
     private readonly List<Variable> _scope = [];
+    private readonly Meter _meter;
     private Lexer _lexer;
     private Token _token;
     private Token _lookahead;
@@ -29,6 +33,7 @@ internal ref partial struct Parser
 
     private Parser(ReadOnlySpan<byte> source, string name, Meter meter)
     {
+        _meter = meter;
         _lexer = new Lexer(source, name, meter);
         _visible = new LuaTable(meter, 0, 16);
         _strings = new LuaTable(meter, 0, 64);
@@ -144,13 +149,30 @@ internal ref partial struct Parser
 
     private readonly int UpvalueIndex(Variable variable, FunctionSyntax function)
     {
-        if (function.UpvalueIndexes.TryGetValue(variable, out var index)) return index;
-        if (function.Outer != variable.Function) UpvalueIndex(variable, function.Outer!);
-        if (function.Upvalues.Count == UpvaluesMax) throw LimitError(function, "upvalues", UpvaluesMax);
-        index = function.Upvalues.Count;
-        function.Upvalues.Add(variable);
-        function.UpvalueIndexes.Add(variable, index);
-        return index;
+        if (variable.Holder.Function == function) return variable.Holder.UpvalueIndex;
+        var outerIndex = UpvalueIndex(variable, function.Outer!);
+        var captures = function.Captures ??= [];
+        if (captures.Count == UpvaluesMax) throw LimitError(function, "upvalues", UpvaluesMax);
+        _meter.Surcharge(UpvalueSteps);
+        variable.Holder = (function, captures.Count);
+        captures.Add((variable, outerIndex));
+        return captures.Count - 1;
+    }
+
+    /// <summary>Stores the upvalues of a function that has been parsed, and hands their variables back to the enclosing function.</summary>
+    private readonly void CloseUpvalues(FunctionSyntax function)
+    {
+        if (function.Captures is not { } captures) return;
+        if (_meter.IsComplete) _meter.ChargeMemory(UpvalueDescriptor.Bytes * captures.Count);
+        function.Upvalues = new UpvalueDescriptor[captures.Count];
+        function.Captures = null;
+        for (var i = 0; i < captures.Count; i++)
+        {
+            var (variable, outerIndex) = captures[i];
+            variable.Holder = (function.Outer!, outerIndex);
+            function.Upvalues[i] = new UpvalueDescriptor(IsRegister: outerIndex < 0, (byte)Math.Max(0, outerIndex));
+            if (outerIndex < 0) function.CapturedLocals.Add(variable);
+        }
     }
 
     private readonly LuaException LimitError(FunctionSyntax function, string what, int max)
@@ -188,6 +210,7 @@ internal ref partial struct Parser
         function.LastLine = _token.Line;
         ExpectClosing(TokenKind.EndKeyword, TokenKind.Function, line);
         CloseScope(scope);
+        CloseUpvalues(function);
         (_function, _localCount, _loopDepth) = (outer, locals, loops);
         return new Expression.Function(line, function);
     }

@@ -96,6 +96,9 @@ internal sealed class Variable(LuaString name, FunctionSyntax function)
     public Variable? Shadowed { get; set; }
 
     public int Register { get; set; }
+
+    /// <summary>While it is parsed, the innermost function that has the variable: as its own, or else as an upvalue.</summary>
+    public (FunctionSyntax Function, int UpvalueIndex) Holder { get; set; } = (function, -1);
 }
 
 /// <summary>The syntax tree of a function.</summary>
@@ -120,9 +123,18 @@ internal sealed class FunctionSyntax(FunctionSyntax? outer, int line)
 
     public List<Statement> Body { get; set; } = [];
 
-    /// <summary>The variables of enclosing functions that this function or its nested functions use.</summary>
-    public List<Variable> Upvalues { get; } = [];
+    /// <summary>
+    /// While the function is parsed, the variables of enclosing functions that it or its nested functions use, each with its index among
+    /// the upvalues of <see cref="Outer"/>, or -1 for a local variable of that.
+    /// </summary>
+    public List<(Variable Variable, int OuterIndex)>? Captures { get; set; }
 
-    /// <summary>The index of each variable in <see cref="Upvalues"/>.</summary>
-    public Dictionary<Variable, int> UpvalueIndexes { get; } = [];
+    /// <summary>
+    /// The upvalues once the function has been parsed. They are compact, because one name in the source adds one to every enclosing
+    /// function. Those of <see cref="CapturedLocals"/> lack their registers until the function is built.
+    /// </summary>
+    public UpvalueDescriptor[] Upvalues { get; set; } = [];
+
+    /// <summary>The local variables of <see cref="Outer"/> that are upvalues, in their order.</summary>
+    public List<Variable> CapturedLocals { get; } = [];
 }

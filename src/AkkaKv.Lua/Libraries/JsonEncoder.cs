@@ -4,9 +4,11 @@ namespace AkkaKv.Lua;
 internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
 {
     private const int ContainerBytes = 40;
+    private const int ContainerSteps = 14;
 
     private readonly Stack<Container> _containers = new();
     private ByteBuilder _text = new(meter);
+    private int _depthMax;
 
     /// <summary>A table that is being encoded.</summary>
     /// <param name="Table">The table.</param>
@@ -38,7 +40,10 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
             throw new LuaException($"Cannot serialise, excessive nesting ({_containers.Count + 1})");
         }
 
-        meter.ChargeMemory(ContainerBytes);
+        // The stack takes memory only when it gets deeper.
+        if (meter.IsComplete && _containers.Count < _depthMax) meter.Charge(ContainerSteps);
+        else meter.ChargeMemory(ContainerBytes);
+        _depthMax = Math.Max(_depthMax, _containers.Count + 1);
         var length = ArrayLength(table);
         _containers.Push(new Container(table, length, 0));
         _text.Add(length < 0 ? (byte)'{' : (byte)'[');

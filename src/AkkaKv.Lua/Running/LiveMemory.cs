@@ -82,8 +82,8 @@ internal sealed class LiveMemory(LuaMachine machine)
                 text.Mark = _number;
                 Add(Meter.StringBytes + Meter.ArrayBytes + text.Capacity, references: 0);
                 break;
-            case Cell cell:
-                // A cell has no mark, and so counts for each closure that shares it.
+            case Cell cell when cell.Mark != _number:
+                cell.Mark = _number;
                 _bytes += Meter.StringBytes;
                 Visit(cell.Value.Object);
                 break;

@@ -38,6 +38,7 @@ public sealed partial class LuaMachine
                 default:
                     var handler = Metamethod(stack[function], MetamethodNames.Call);
                     if (handler.Object is not LuaFunction) throw TypeError("call", stack[function], OperandOfCall());
+                    _meter.Surcharge(count / 4);
                     _current.EnsureStack(function + count + ExtraSlots);
                     stack = _current.Stack;
                     stack.AsSpan(function, count + 1).CopyTo(stack.AsSpan(function + 1));

@@ -39,10 +39,10 @@ internal sealed class Prototype
 
     public void CountInto(LiveMemory live)
     {
-        var references = Constants.Length + Functions.Length + Upvalues.Length;
+        var references = Constants.Length + Functions.Length;
         live.Add(
             OwnBytes + ((long)InstructionBytes * Code.Length) + ((long)Meter.ValueBytes * references)
-                + ((long)NameBytes * OperandNames.Length),
+                + ((long)NameBytes * OperandNames.Length) + (UpvalueDescriptor.Bytes * Upvalues.Length),
             references + OperandNames.Length);
         live.Visit(Constants.AsSpan());
         foreach (var function in Functions) live.Visit(function);
@@ -72,6 +72,9 @@ internal sealed class Prototype
 }
 
 /// <summary>Describes an upvalue of a closure: either a register or an upvalue of the enclosing function.</summary>
-internal readonly record struct UpvalueDescriptor(bool IsRegister, int Index);
+internal readonly record struct UpvalueDescriptor(bool IsRegister, byte Index)
+{
+    public const int Bytes = 2;
+}
 
 internal readonly record struct OperandName(int Pc, int Operand, string Kind, LuaString Name);

@@ -23,8 +23,18 @@ public sealed class LuaCostTests
     private static readonly string[] Syntax =
     [
         "return -a", "return #a", "return not a", "return a[b]", "local t = a t[b] = c", "return (a)(b, c)", "return (a):len(b)",
-        "return {a, b, c}", "return {[a] = b}", "for i = a, b, c do break end", "for k, v in a, b, c do break end",
-        "for k, v in pairs(a) do end", "g = a", "local v = a local function f() v = b end v = c f() return v, true, ...",
+        "return (a)(b)", "return {a, b, c}", "return {[a] = b}", "for i = a, b, c do break end",
+        "for k, v in a, b, c do break end", "for k, v in pairs(a) do end", "g = a",
+        "local v = a local function f() v = b end v = c f() return v, true, ...",
+    ];
+
+    /// <summary>The ways in which the function <c>f</c> is called other than by a call instruction.</summary>
+    private static readonly string[] Callers =
+    [
+        "coroutine.wrap(f)(a, b)", "coroutine.resume(coroutine.create(f), a, b)", "coroutine.wrap(pcall)(f, a, b)",
+        "coroutine.wrap(xpcall)(f, f)", "xpcall(function() error(a) end, f)", "coroutine.wrap(table.sort)({a, b}, f)",
+        "string.gsub('x', 'x', f)", "local t = setmetatable({}, {__index = f, __call = f}) pcall(t, a) return t[a]",
+        "for k in f, a, b do break end",
     ];
 
     private static readonly string[] Operands =
@@ -52,6 +62,20 @@ public sealed class LuaCostTests
     [Fact]
     public void NothingAllocatesMoreThanItIsCharged() => Cost.AssertNone(Probes(samples: 6), FindAllocation);
 
+    /// <summary>An exception of the interpreter itself would end every server that applies the script.</summary>
+    [Fact]
+    public void EveryFunctionCanBeCalledInEveryWay()
+    {
+        string[][] operands = [[], ["short", "one"], ["library", "builtin"]];
+        var probes =
+            from name in FunctionsOf(LuaProbe.Globals, "", []).Except(["mark"])
+            from caller in Callers
+            from some in operands
+            select new LuaProbe($"local f = {name} {caller}", some);
+
+        Cost.AssertNone(probes, static probe => Record.Exception(() => probe.Run(SmallSize))?.Message);
+    }
+
     [HeavyFact]
     public void NoCombinationAllocatesMoreThanItIsCharged() =>
         Cost.AssertNone(Probes(samples: 100, hasAllPairs: true), FindAllocation);
@@ -66,6 +90,7 @@ public sealed class LuaCostTests
     /// <summary>The search would be worthless if it did not find what the older rules leave out.</summary>
     [HeavyTheory]
     [InlineData("return a[b]", "sparse", "grow()")]
+    [InlineData("return (a)(b)", "callable", "unpack(ones)")]
     [InlineData("return getfenv(a)", "depth")]
     [InlineData("return struct.size(a)", "spaces")]
     [InlineData("return table.foreach(a, b)", "sparse", "builtin")]
