@@ -90,6 +90,7 @@ internal sealed record Features
         ChecksReachInOneSelector = true,
         BoundsStreamErrors = true,
         ChargesAllWork = true,
+        AmortizesStringGrowth = true,
         LimitsIndexingByHeap = true,
     };
 
@@ -255,6 +256,9 @@ internal sealed record Features
     /// Commands pay for all that they visit, and scripts have <see cref="LuaMetering.Complete"/>. Otherwise some of that work is free.
     /// </summary>
     public bool ChargesAllWork { get; private init; }
+
+    /// <summary>A string that grows pays for the added bytes. Otherwise it pays for its whole length each time.</summary>
+    public bool AmortizesStringGrowth { get; private init; }
 
     /// <summary>The <see cref="State.DocumentMemory"/> follows from the logged limits, instead of being fixed.</summary>
     public bool LimitsIndexingByHeap { get; private init; }

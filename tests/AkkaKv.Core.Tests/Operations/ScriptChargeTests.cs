@@ -10,6 +10,8 @@ public sealed class ScriptChargeTests
     private const long MemoryBytes = 8 << 20;
     private const string Library = "#!lua name=lib\n";
 
+    private static readonly LargeCommandLimits LargeLimits = TestLog.LargeLimits with { WorkBytes = 16L * Limits.TransactionWorkBytesMax };
+
     [Theory]
     [InlineData(FeatureLevel.V7, "-OOM")]
     [InlineData(FeatureLevel.Current, "20000000")]
@@ -84,6 +86,48 @@ public sealed class ScriptChargeTests
             writer, TestCommands.Find("EVAL"), RandomCommands.ArgumentsOf(script), Limits.ValueBytesMax, database: 0, user));
     }
 
+    /// <summary>The script is compiled once, but each call compares its source with the cached one.</summary>
+    [Theory]
+    [InlineData(FeatureLevel.V7, "[1, 1,")]
+    [InlineData(FeatureLevel.Current, "-ERR the command needs more time")]
+    public void EachCallOfAStoredScriptPaysForItsLength(int level, string reply)
+    {
+        var log = TestLog.AtLevel(level);
+        var id = Run(log, "SCRIPT", "LOAD", $"return 1 --{new string('x', 200_000)}").Trim('"');
+
+        Assert.StartsWith(reply, InLargeTransaction(log, Enumerable.Repeat($"EVALSHA {id} 0", 30_000)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V7, "-ERR the command needs more time")]
+    [InlineData(FeatureLevel.Current, "1000000")]
+    public void StringThatGrowsPaysForTheAddedBytes(int level, string reply)
+    {
+        const string Script = "local n for i = 1, 10000 do n = redis.call('APPEND', KEYS[1], string.rep('x', 100)) end return n";
+
+        Assert.StartsWith(reply, Run(TestLog.AtLevel(level), "EVAL", Script, "1", "log"), StringComparison.Ordinal);
+    }
+
+    /// <summary>Each step is longer than the spare capacity, or finds the value shared, so each copies the whole string.</summary>
+    [Theory]
+    [InlineData("redis.call('SETRANGE', 'log', 4000000 + i * 70000, 'x')")]
+    [InlineData("redis.call('COPY', 'log', 'copy', 'REPLACE') redis.call('APPEND', 'log', 'x')")]
+    public void StringThatIsCopiedAtEachStepPaysForThat(string step)
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        Run(log, "SETRANGE", "log", "4000000", "x");
+
+        var reply = Run(log, "EVAL", $"for i = 1, 500 do {step} end", "2", "log", "copy");
+
+        Assert.StartsWith("-ERR the command needs more time", reply, StringComparison.Ordinal);
+    }
+
+    private static string InLargeTransaction(TestLog log, IEnumerable<string> commands) => log.Run(writer =>
+    {
+        Core.Operations.Server.LargeCommand.Write(writer, LargeLimits);
+        writer.Transaction([], [.. commands]);
+    });
+
     private static TestLog Limited(int level)
     {
         var log = TestLog.AtLevel(level);
@@ -95,7 +139,7 @@ public sealed class ScriptChargeTests
 
     private static void InLarge(OperationWriter writer, params string[] command)
     {
-        Core.Operations.Server.LargeCommand.Write(writer, TestLog.LargeLimits with { WorkBytes = 16L * Limits.TransactionWorkBytesMax });
+        Core.Operations.Server.LargeCommand.Write(writer, LargeLimits);
         writer.Add(command);
     }
 }

@@ -5,6 +5,9 @@ namespace AkkaKv.Core.Operations;
 /// <summary>Reads and writes strings for a command, with the charges and keyspace events of that.</summary>
 internal static class StringAccess
 {
+    /// <summary>These charges assume the spare capacity of <see cref="Keyspace.Edit"/>: a sixteenth, up to the second number.</summary>
+    private const int WorkPerAddedByte = 17, GrowthStepBytes = 64 * 1024;
+
     /// <summary>Finds a key that must be a string or absent. For another type, it replies WRONGTYPE and returns false.</summary>
     public static bool TryFindString(this scoped in Execution x, scoped ReadOnlySpan<byte> key, out Item? item)
     {
@@ -63,11 +66,23 @@ internal static class StringAccess
     /// <param name="length">The new length, which is at least the old one. Added bytes are zero.</param>
     public static Span<byte> Edit(this scoped ref Execution x, scoped in WriteTarget target, int length)
     {
-        // A replica copies a value that a view or a slow reader has pinned. That is rare and happens once per entry at most, so it is
-        // charged at an eighth.
-        x.Budget.ChargeBytes(MustAllocate(x, target.Item, length) ? length : target.Item!.Version < x.Index ? length / 8 : 0);
+        x.Budget.ChargeBytes(WorkOfEdit(x, target.Item, length));
         x.Events?.OnWritten(target, ItemType.String);
         return x.Keyspace.Edit(target, length, x.Index);
+    }
+
+    private static long WorkOfEdit(scoped in Execution x, Item? old, int length)
+    {
+        if (old is null || x.Log.Databases.UndoLog.MustPreserve(old)) return length;
+        var addedBytes = length - old.Value.Length;
+        if (addedBytes > 0 && !x.Features.AmortizesStringGrowth) return length;
+
+        // A replica copies a value that a view or a slow reader has pinned, or that it has loaded without spare capacity. That is rare and
+        // happens once per entry at most, so it is charged at an eighth.
+        var copyWork = old.Version < x.Index ? length / 8 : 0;
+
+        // A growing value is copied whenever it has used up its spare capacity, and each added byte pays its share of that.
+        return Math.Min(length, copyWork + ((long)addedBytes * Math.Max(WorkPerAddedByte, length / GrowthStepBytes)));
     }
 
     private static bool MustAllocate(scoped in Execution x, Item? old, int length) =>

@@ -72,6 +72,9 @@ internal sealed class ScriptCache
     /// <summary>The cost of compiling one byte, see <see cref="Limits.ElementWorkBytes"/>.</summary>
     private const int WorkPerSourceByte = 16;
 
+    /// <summary>Each call hashes and compares its whole source, also if it only names the script or a function.</summary>
+    private const int SourceBytesPerLookupWork = 8;
+
     /// <summary>The scripts by a fast hash of their source. After a collision, the later script is cached.</summary>
     private readonly Dictionary<ulong, CompiledScript> _scripts = [];
     private long _bytes;
@@ -82,6 +85,7 @@ internal sealed class ScriptCache
         if (source.Length > Limits.OrdinaryScriptBytesMax && !TryAdmitLong(ref x, source.Length)) return null;
         if (!x.IsInLog && _bytes > ReadOnlyBytesMax) Clear();
         if (!x.Budget.TryFit((long)CompilingBytes * source.Length)) return null;
+        if (x.Features.ChargesAllWork) x.Budget.ChargeBytes(source.Length / SourceBytesPerLookupWork);
         var hash = XxHash3.HashToUInt64(source);
         if (!_scripts.TryGetValue(hash, out var script) || !script.IsOf(source, isLibrary))
         {
