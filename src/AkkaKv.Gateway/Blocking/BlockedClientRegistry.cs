@@ -138,17 +138,25 @@ internal sealed class BlockedClientRegistry : IChangeListener
 
     public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
     {
+        // A script can change one key any number of times, and nothing charges it for the clients that this wakes.
+        var woken = changes.Length > 1 ? new HashSet<(WaitQueue[] Queues, ItemType? Type)>() : null;
+        Span<bool> isReplaced = stackalloc bool[Limits.DatabasesMax];
         foreach (ref readonly var change in changes)
         {
             if (change.Key is null)
             {
-                WakeAll(change.Database); // The whole database was replaced.
+                if (!isReplaced[change.Database])
+                    WakeAll(change.Database);
+                isReplaced[change.Database] = true;
                 continue;
             }
 
             lock (_lock)
             {
-                foreach (var queue in Find(change.Database, change.Key))
+                var queues = Find(change.Database, change.Key);
+                if (woken?.Add((queues, change.Type)) == false)
+                    continue;
+                foreach (var queue in queues)
                     queue.Wake(change.Type);
             }
         }

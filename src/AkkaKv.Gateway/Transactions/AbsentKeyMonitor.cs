@@ -12,10 +12,22 @@ namespace AkkaKv.Gateway.Transactions;
 /// </summary>
 internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
 {
+    /// <summary>
+    /// Each swap looks up every watched name, and nothing charges for that. Beyond this many in one entry, all of the database's names
+    /// count as created, which at worst makes a client repeat its transaction.
+    /// </summary>
+    private const int ExactSwapsMax = 4;
+
     private readonly SubscriberTable<WatchedKey> _keys = new();
 
-    /// <summary>Keys that a swap in the current entry has made present.</summary>
-    private readonly List<WatchedKey> _swappedIn = [];
+    /// <summary>The names that the current entry has created, with their databases. A script can create one any number of times.</summary>
+    private readonly HashSet<(SubscriberSet<WatchedKey> Name, int Database)> _created = [];
+
+    /// <summary>Like <see cref="_created"/>, for names that a swap has made present, unless that is rolled back.</summary>
+    private readonly HashSet<(SubscriberSet<WatchedKey> Name, int Database)> _swappedIn = [];
+
+    /// <summary>How often the entry after the given one has swapped keys into each database.</summary>
+    private readonly (LogIndex Applied, int Count)[] _swaps = new (LogIndex, int)[Limits.DatabasesMax];
 
     /// <summary>True from an entry's first relevant change until <see cref="OnApplied"/> has recorded all of them.</summary>
     private volatile bool _isChanging;
@@ -62,12 +74,14 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
     public void OnDatabaseReplacing(int database)
     {
         var state = view.State;
-        if (state.CountOf(database).Keys == 0)
+        var earlier = _swaps[database].Applied == state.AppliedIndex ? _swaps[database].Count : 0;
+        if (state.CountOf(database).Keys == 0 || earlier > ExactSwapsMax)
             return;
+        _swaps[database] = (state.AppliedIndex, earlier + 1);
         foreach (var registration in _keys.All)
         {
-            if (state.Peek(registration.Name, database, ItemAccess.View) is not null)
-                _swappedIn.AddRange(registration.Members.Where(key => key.Database == database));
+            if (earlier == ExactSwapsMax || state.Peek(registration.Name, database, ItemAccess.View) is not null)
+                _swappedIn.Add((registration, database));
         }
     }
 
@@ -77,30 +91,42 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
         foreach (ref readonly var change in changes)
         {
             if (change.Key is null)
-            {
                 isReplaced[change.Database] = true;
-                continue;
-            }
+            else if (_keys.Find(change.Key) is { } registration)
+                _created.Add((registration, change.Database));
+        }
 
-            foreach (var key in _keys.Find(change.Key)?.Members ?? [])
+        foreach (var swapped in _swappedIn)
+        {
+            if (isReplaced[swapped.Database]) // Otherwise the swap was rolled back.
+                _created.Add(swapped);
+        }
+
+        foreach (var (name, database) in _created)
+        {
+            foreach (var key in name.Members)
             {
-                if (key.Database == change.Database)
+                if (key.Database == database)
                     key.CreatedAt = index;
             }
         }
 
-        foreach (var key in _swappedIn)
-        {
-            if (isReplaced[key.Database]) // Otherwise the swap was rolled back.
-                key.CreatedAt = index;
-        }
-
-        _swappedIn.Clear();
+        Forget(_created);
+        Forget(_swappedIn);
         _isChanging = false;
     }
 
     /// <summary>Nothing to do: <see cref="ConditionOf"/> detects a snapshot by the state itself, which is published earlier.</summary>
     public void OnReplaced()
     {
+    }
+
+    /// <summary>Clearing a set takes time in proportion to its capacity, so a large one is not kept.</summary>
+    private static void Forget<T>(HashSet<T> set)
+    {
+        const int RetainedMax = 256;
+        set.Clear();
+        if (set.Capacity > RetainedMax)
+            set.TrimExcess();
     }
 }

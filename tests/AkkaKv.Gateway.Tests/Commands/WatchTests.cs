@@ -25,6 +25,9 @@ public sealed class WatchTests : GatewayTestBase
         ("SET other 1", "RENAME other k; RENAME k other", true),
         ("SELECT 1; SET k 1", "SWAPDB 0 1", true),
         ("SELECT 1; SET k 1", "MULTI; SWAPDB 0 1; SWAPDB 0 1; EXEC", true),
+        (
+            "SELECT 1; SET other 1; SELECT 2; SET k 1",
+            "EVAL for\ti=1,20\tdo\tredis.call('swapdb',0,1)end\tredis.call('swapdb',0,2)redis.call('swapdb',0,2) 0", true),
         ("SET k 1", "SET k 2 NX; LPUSH k 1; PERSIST k", false),
         ("SET k 1", "SETBIT k 0 0; SETBIT k 2 1; BITFIELD k SET u8 0 49 INCRBY u8 0 0 OVERFLOW FAIL INCRBY u8 0 999", false),
         ("SADD k a", "SADD k a; SREM k b", false),
