@@ -54,6 +54,19 @@ public sealed class OutOfMemoryTests
         Assert.InRange(length, 300, 600);
     }
 
+    [Fact]
+    public void Data_that_the_running_script_has_added_needs_no_larger_heap()
+    {
+        const string Script = "redis.call('SETRANGE', KEYS[2], 8000000, 'x') redis.call('SET', KEYS[1], 1)";
+        var (log, neededBytes) = (new SampledLog(), -1L);
+
+        log.During(
+            () => neededBytes = OutOfMemoryReport.FindLargerHeap(log.State, HeapTable.BesideDataBytesMin + (4 << 20)), script: Script);
+
+        Assert.InRange(log.State.ResidentBytes, 8_000_000, long.MaxValue);
+        Assert.Equal(0, neededBytes);
+    }
+
     /// <param name="loggedMegabytes">The heap for which the log has limits; 0 if it has none.</param>
     [Theory]
     [InlineData(128, 0, true)]

@@ -27,7 +27,8 @@ internal sealed class SampledLog : IResultSink
 
     /// <summary>Applies a SET, and calls an action while that is the running step.</summary>
     /// <param name="large">The limits that make it a large command; null for an ordinary one.</param>
-    public void During(Action action, LargeCommandLimits? large = null)
+    /// <param name="script">A script that runs instead, and sets the same key.</param>
+    public void During(Action action, LargeCommandLimits? large = null, string? script = null)
     {
         var listener = new Listener(action);
         (State.Feed ??= new ChangeFeed()).Add(listener);
@@ -35,7 +36,7 @@ internal sealed class SampledLog : IResultSink
         {
             if (large is { } limits)
                 LargeCommand.Write(writer, limits);
-            writer.Add("SET", "key", "value");
+            writer.Add(script is null ? ["SET", "key", "value"] : ["EVAL", script, "2", "key", "other"]);
         });
         Assert.False(listener.IsListening);
     }
@@ -49,6 +50,8 @@ internal sealed class SampledLog : IResultSink
 
         public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent)
         {
+            if (!key.SequenceEqual("key"u8))
+                return false;
             if (IsListening)
                 action();
             return IsListening = false;

@@ -37,7 +37,8 @@ internal sealed class OutOfMemoryReport
     /// </summary>
     public static long FindLargerHeap(KeyValueState state, long heapBytes)
     {
-        var dataBytes = state.ResidentBytes;
+        // What a script or a transaction has added so far would go with it.
+        var dataBytes = state.ResidentBytes - state.Context.Databases.UndoLog.AllocatedBytes;
         if (state.MemoryLimits?.Servers.Heap is { } logged && dataBytes <= logged.TotalBytes && heapBytes >= HeapTable.HeapBytesOf(logged))
             return 0;
         var bytes = dataBytes + (state.Running.Limits?.MemoryBytes ?? 0);
