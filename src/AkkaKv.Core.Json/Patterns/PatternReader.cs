@@ -55,9 +55,17 @@ internal ref struct PatternReader(ReadOnlySpan<byte> text)
     /// <summary>Takes the members of a class and its closing bracket.</summary>
     public CharacterSet TakeClass()
     {
-        var ranges = new List<(int, int)>();
+        const int UnmergedMax = 1024;
+        var (ranges, mergeAt) = (new List<(int, int)>(), UnmergedMax);
         do
         {
+            // Two bytes can add a dozen ranges, but only so many are distinct.
+            if (ranges.Count > mergeAt)
+            {
+                ranges = [.. new CharacterSet(ranges).Ranges];
+                mergeAt = (2 * ranges.Count) + UnmergedMax;
+            }
+
             if ((TakeShorthand() ?? TakeNamedClass()) is { } set)
             {
                 ranges.AddRange(set.Ranges);

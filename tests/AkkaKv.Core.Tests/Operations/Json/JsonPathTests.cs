@@ -128,6 +128,18 @@ public sealed class JsonPathTests
         Assert.InRange(valid, count / 10, count * 3 / 4);
     }
 
+    /// <summary>The ranges of a long class are merged on the way.</summary>
+    [Fact]
+    public void Long_class_keeps_its_first_and_last_members()
+    {
+        var source = Encoding.UTF8.GetBytes($"^[!{string.Concat(Enumerable.Repeat(@"\w", 5_000))}?]+$");
+
+        Assert.Null(PatternCompiler.Compile(source, WorkBudget.Unlimited(), out var pattern));
+
+        Assert.True(pattern!.IsMatch("!a_?"u8, WorkBudget.Unlimited()));
+        Assert.False(pattern.IsMatch("!a ?"u8, WorkBudget.Unlimited()));
+    }
+
     [Fact]
     public void Patterns_match_what_the_runtime_matches()
     {
