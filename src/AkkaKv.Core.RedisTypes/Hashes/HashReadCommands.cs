@@ -98,6 +98,7 @@ internal sealed class HVals() : Operation(
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.Budget.ChargeElements(hash.Elements.Count);
+        if (x.Features.ChargesAllWork && hash.Index is not null) x.Budget.ChargeBytes(hash.Elements.Bytes / 8); // Names are compared.
         x.Reply.Array((int)hash.Count);
         for (var fields = hash.EnumerateFields(); fields.IsFound && !x.Budget.IsExceeded; fields.MoveNext())
             x.Reply.Bulk(fields.Field.Value);

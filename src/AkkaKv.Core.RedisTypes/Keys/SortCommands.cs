@@ -70,7 +70,8 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var count = options.Sorts ? elements.Count : end - start;
         var memoryBytes = (count * Unsafe.SizeOf<SortedElement>()) + ((long)(end - start) * options.Gets.Count * sizeof(int));
         if (!x.Budget.TryChargeElements(work) || !x.Budget.TryAdmit(elements: 0, memoryBytes)) return;
-        if (!x.Budget.TryHold(memoryBytes)) return;
+        var keyBytes = Math.Min(elements.Bytes, (long)(end - start) * Limits.KeyBytesMax); // Each GET builds a key from each element.
+        if (!x.Budget.TryChargeRepeats(x.Features, keyBytes, options.Gets.Count) || !x.Budget.TryHold(memoryBytes)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read. Redis never reverses a set's.
         var isListedSet = !options.Sorts && type == ItemType.Set && x.Features.OrdersSmallCollections;
@@ -121,7 +122,9 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
                 || SortPattern.TryResolve(ref x, ref inputs, x[options.By], element.Text, out element.Weight);
             if (x.Budget.IsRefused) return false;
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
+            if (x.Features.ChargesAllWork && !x.Budget.TryAdmit(WorkOfSorting * comparisonWork, memoryBytes: 0)) return false;
             if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Features, out element.Number)) continue;
+            if (x.Features.ChargesAllWork) x.Budget.ChargeElements(WorkOfSorting * comparisonWork);
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }

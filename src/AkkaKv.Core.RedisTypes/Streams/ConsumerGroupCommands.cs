@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.RedisTypes.Streams;
@@ -101,7 +102,8 @@ internal sealed class XGroupDelConsumer() : Operation(
         var exists = group.TryFindConsumer(x[4], out var consumer);
         var pending = exists ? group.CountOf(consumer.Number) : 0;
         if (exists && !x.Budget.TryChargeElements(group.WorkOfRemoval(consumer.Number))) return;
-        var copiedBytes = stream.GroupPagesOf(pending);
+        var isRebuilt = exists && x.Features.ChargesAllWork && group.IsRebuiltByRemovalOf(consumer.Number);
+        var copiedBytes = isRebuilt ? Tree.HeapBytesOf(group.All.Bytes) : stream.GroupPagesOf(pending);
         if (!x.Budget.TryFit(copiedBytes + PendingEdit.BytesOf(pending))) return;
         if (exists) x.Write(target, stream.WithGroups(group.RemoveConsumer(consumer.Number).All), 2, copiedBytes);
         x.Reply.Integer(pending);

@@ -97,6 +97,8 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         if (!hasSameFields && !_packed.TryTake(out count)) return false;
         if (count is <= 0 or > int.MaxValue) return false;
 
+        // A deleted entry does not count toward the limit on bytes, so it must not copy the names that it shares with the others.
+        var isDeleted = ((DumpedEntryFlags)flags & DumpedEntryFlags.IsDeleted) != 0;
         var names = _names.WrittenSpan;
         _fields.ResetWrittenCount();
         Add(_fields, 2 * (ulong)count);
@@ -104,14 +106,14 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         {
             ReadOnlySpan<byte> name;
             if (!(hasSameFields ? Varint.TryReadBytes(ref names, out name) : _packed.TryTake(out name))) return false;
-            Add(_fields, name);
+            if (!isDeleted) Add(_fields, name);
             if (!_packed.TryTake(out ReadOnlySpan<byte> value)) return false;
             Add(_fields, value);
             Work++;
         }
 
         if (!_packed.TryTake(out long _)) return false; // The element count, for reading backwards.
-        if (((DumpedEntryFlags)flags & DumpedEntryFlags.IsDeleted) != 0) return true;
+        if (isDeleted) return true;
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
         if (_fields.WrittenCount > limits.ValueBytesMax) _error = Errors.TooLarge;

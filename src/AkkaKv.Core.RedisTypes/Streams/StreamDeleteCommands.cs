@@ -81,6 +81,7 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var groups = references == ReferencePolicy.Keep ? 1 : 1 + StreamGroup.CountIn(stream.Metadata.Groups);
         if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
+        if (this is XAckDel && !x.Budget.TryChargeRepeats(x.Features, x[2].Length, count)) return;
         var copiedBytes = CollectionAccess.PagesOf(target.Item, count) + stream.GroupPagesOf(2 * groups * count);
         if (!x.Budget.TryFit(copiedBytes)) return;
         var written = 0L;

@@ -58,6 +58,11 @@ internal sealed class XReadGroup() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = StreamReadOptions.Of(x.Arguments, isGroupRead: true);
+
+        // Both names are looked up twice in each stream, and a new consumer's is stored twice.
+        var (groupBytes, consumerBytes) = (x[options.Group].Length, x[options.Group + 1].Length);
+        if (!x.Budget.TryChargeRepeats(x.Features, groupBytes + consumerBytes, 2L * options.Streams)) return;
+        if (x.Features.ChargesAllWork && !x.Budget.TryFit(2L * consumerBytes * options.Streams)) return;
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
             if (!x.TryLookupGroupForWrite(i, options.Group, out _, out _, out _, " in XREADGROUP with GROUP option")) return;

@@ -64,11 +64,15 @@ internal sealed class BitOp() : Operation(
 
         if (!x.Budget.TryChargeElements(totalBytes / Limits.ElementBytes) || !x.Budget.TryAdmit(elements: 0, 2L * length)) return;
 
+        // Even an absent source is visited for each chunk, and AND clears the chunk for it.
+        var rule = RuleOf(x.Arguments);
+        var bytesPerSource = rule?.Others == BitOperator.And ? length / 8 : length / ChunkBytes * Limits.ElementBytes;
+        if (!x.Budget.TryChargeRepeats(x.Features, bytesPerSource, sources.Length)) return;
+
         // The result is built in a pooled buffer and copied, so repeating the command overwrites the destination in place without
         // allocating.
         var buffer = ScratchPool.Rent<byte>(length);
         var result = buffer.AsSpan(0, length);
-        var rule = RuleOf(x.Arguments);
         if (rule?.WithFirst is not null) sources = [.. sources[1..], sources[0]];
         sources[0]?.Value.CopyTo(result);
         result[(sources[0]?.Value.Length ?? 0)..].Clear();

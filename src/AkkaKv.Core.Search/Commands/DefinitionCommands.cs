@@ -55,6 +55,13 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     {
         if (!definition.IsSupportedBy(x.Log.CommonFeatures)) return $"ERR {IndexDefinitions.NeedsUpgrade}";
         if (Encode(definition, budget, out var encoded) is { } error) return error;
+        if (x.Features.ChargesAllWork && !budget.IsExhausted)
+        {
+            // The index is created when the entry ends, together with all others that a script or a transaction has defined.
+            var decoded = DefinitionCodec.Decode(encoded)!;
+            x.Log.Databases.UndoLog.Reserve(decoded.ObjectBytes + decoded.ParsedBytes);
+        }
+
         return budget.IsExhausted ? null : Put(ref x, name, x.NewIndexEntry(encoded), budget);
     }
 

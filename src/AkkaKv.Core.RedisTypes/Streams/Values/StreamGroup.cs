@@ -127,11 +127,14 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     /// <summary>Returns the cost of removing a consumer, in element visits.</summary>
     public long WorkOfRemoval(uint consumer) => Math.Min(CopiesPerRemoval * CountOf(consumer), 2 * All.Count);
 
+    /// <summary>Returns true if a consumer has so many of the entries that copying the rest is cheaper than removing each.</summary>
+    public bool IsRebuiltByRemovalOf(uint consumer) => CopiesPerRemoval * CountOf(consumer) > 2 * All.Count;
+
     /// <summary>Returns the group without a consumer and its pending entries.</summary>
     public StreamGroup RemoveConsumer(uint consumer)
     {
         var all = All;
-        if (CopiesPerRemoval * CountOf(consumer) <= 2 * all.Count)
+        if (!IsRebuiltByRemovalOf(consumer))
         {
             using var edit = new PendingEdit(this, CountOf(consumer));
             foreach (var (id, entry) in ListPending(StreamId.Zero, consumer)) edit.Remove(id, entry);

@@ -191,6 +191,10 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         return !IsExceeded;
     }
 
+    /// <summary>Like <see cref="TryChargeElements"/>, for bytes that are used many times, such as one name for each key.</summary>
+    public bool TryChargeRepeats(Features features, long bytes, long times) =>
+        !features.ChargesAllWork || TryChargeElements(bytes / Limits.ElementBytes * times);
+
     /// <summary>
     /// Checks, without a charge, that the command may visit this many elements and allocate this many bytes. If not, it refuses the command
     /// and returns false. Below level 3 it admits everything.

@@ -9,15 +9,15 @@ internal static class CollectionAccess
     /// <summary>
     /// Gets the collection of a key, or an empty one if the key is absent. For another type, it replies WRONGTYPE and returns false.
     /// </summary>
-    public static bool TryFind<T>(this scoped in Execution x, scoped ReadOnlySpan<byte> key, out T value)
-        where T : struct, ICollectionValue<T> => TryRead(x, x.Find(key), out value);
+    public static bool TryFind<T>(this scoped ref Execution x, scoped ReadOnlySpan<byte> key, out T value)
+        where T : struct, ICollectionValue<T> => TryOpen(ref x, key, x.Find(key), out value);
 
     /// <summary>Gets the collection of a key that the command will write, like <see cref="TryFind"/>.</summary>
-    public static bool TryLookupForWrite<T>(this scoped in Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value)
+    public static bool TryLookupForWrite<T>(this scoped ref Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value)
         where T : struct, ICollectionValue<T>
     {
         target = x.LookupForWrite(key);
-        return TryRead(x, target.Item, out value);
+        return TryOpen(ref x, key, target.Item, out value);
     }
 
     /// <summary>
@@ -25,12 +25,12 @@ internal static class CollectionAccess
     /// every change must be stored with <see cref="Write{T}"/>.
     /// </summary>
     public static bool TryLookupForWrite<T>(
-        this scoped in Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value, out TreeWriter writer)
+        this scoped ref Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value, out TreeWriter writer)
         where T : struct, ICollectionValue<T>
     {
         target = x.LookupForWrite(key);
         writer = x.Keyspace.WriterFor(target);
-        return TryRead(x, target.Item, out value);
+        return TryOpen(ref x, key, target.Item, out value);
     }
 
     /// <summary>
@@ -63,6 +63,10 @@ internal static class CollectionAccess
     {
         if (elements == 0) return;
         x.Budget.ChargeBytes(elements * Limits.ElementWriteBytes);
+
+        // A rebuilt tree costs its bytes, however few elements it has.
+        if (x.Features.ChargesAllWork && copiedBytes - (elements * Limits.ElementWriteBytes) is > 0 and var excess)
+            x.Budget.ChargeBytes(excess / 2);
         if (x.Features.ChargesAllWork && target.Item is CollectionItem { Index: SortedOrder or FieldExpiryIndex } old)
         {
             // The second tree has each name too, so a name is copied to find it there, even if it is only removed.
@@ -118,6 +122,24 @@ internal static class CollectionAccess
     /// </summary>
     private static long CopiedBytesOf(this scoped in Execution x, Item? item, long elements) =>
         PagesOf(item, item is CollectionItem { Index: SortedOrder or FieldExpiryIndex } ? 3 * elements : elements) + x.InputBytes;
+
+    /// <summary>
+    /// A small hash or set is searched from its beginning for each name (see <see cref="NameMap"/>), and any argument after the first key
+    /// may be one. A command charges for its own lookups in further keys.
+    /// </summary>
+    private static bool TryOpen<T>(scoped ref Execution x, scoped ReadOnlySpan<byte> key, Item? item, out T value)
+        where T : struct, ICollectionValue<T>
+    {
+        const int WorkPerComparison = 2;
+        if (!TryRead(x, item, out value)) return false;
+        if (T.Type is ItemType.Hash or ItemType.Set && x.Features.ChargesAllWork && value.Elements.Count <= NameMap.SequencedFieldsMax
+            && x.Count > 2 && key == x[1])
+        {
+            x.Budget.ChargeBytes(WorkPerComparison * value.Elements.Count * (x.Count - 2));
+        }
+
+        return true;
+    }
 
     /// <summary>Gets the collection of an item that has been looked up, like <see cref="TryFind"/>.</summary>
     public static bool TryRead<T>(this scoped in Execution x, Item? item, out T value)

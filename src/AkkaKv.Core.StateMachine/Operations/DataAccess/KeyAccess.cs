@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations;
 
@@ -24,7 +25,15 @@ internal static class KeyAccess
             return;
         }
 
+        // The next write may convert a small hash or set to its hashed form, once for each copy.
+        const int ConversionWorkPerElement = 128;
         var isOwnValue = source.IsSameAs(target.Item);
+        if (x.Features.ChargesAllWork && !isOwnValue && source is CollectionItem { Type: ItemType.Hash or ItemType.Set } collection
+            && collection.Elements.Count is <= NameMap.SequencedFieldsMax and var count)
+        {
+            x.Budget.ChargeBytes(ConversionWorkPerElement * count);
+        }
+
         x.Keyspace.Write(target, source, x.Index, expireAt);
         if (x.Events is not { } events) return;
         if (isOwnValue)

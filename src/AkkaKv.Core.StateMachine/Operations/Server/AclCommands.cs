@@ -7,6 +7,9 @@ namespace AkkaKv.Core.Operations.Server;
 /// <summary>Creates or changes a user. Passwords are logged as hashes.</summary>
 internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users username [rule ...]", "Creates or changes a user.")
 {
+    /// <summary>Any change copies and measures all of the user's rules.</summary>
+    private const int WorkPerCharacter = 6;
+
     private const int RulesMax = 1024;
     private const int RuleBytesMax = 64 * 1024;
 
@@ -27,6 +30,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
         var tokens = new string[x.Count - 4];
         for (var i = 0; i < tokens.Length; i++) tokens[i] = BoundedText.Latin1(x[i + 4], RuleBytesMax);
         var user = users.Find(name) ?? new User(name);
+        if (x.Features.ChargesAllWork) x.Budget.ChargeBytes((long)WorkPerCharacter * user.ToString().Length);
         var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, x.Features, out user);
         var changed = problem is null ? users.With(user) : users;
         if (changed.IsTooLong) problem = "there are too many users";

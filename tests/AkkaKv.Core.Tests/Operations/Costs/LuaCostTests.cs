@@ -90,14 +90,23 @@ public sealed class LuaCostTests
     /// <summary>The search would be worthless if it did not find what the older rules leave out.</summary>
     [HeavyTheory]
     [InlineData("return a[b]", "sparse", "grow()")]
-    [InlineData("return (a)(b)", "callable", "unpack(ones)")]
-    [InlineData("return getfenv(a)", "depth")]
     [InlineData("return struct.size(a)", "spaces")]
     [InlineData("return table.foreach(a, b)", "sparse", "builtin")]
     public void TheSearchFindsWhatBasicMeteringLeavesOut(string statement, params string[] operands)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "It reads the thread's CPU time from Linux.");
         Assert.NotNull(FindSlowness(new LuaProbe(statement, operands), LuaMetering.Basic, 2 * LargeSize));
+    }
+
+    /// <summary>The limit on the stack keeps these too short for their CPU time to be measured on a fast machine.</summary>
+    [Theory]
+    [InlineData("return getfenv(a)", "depth")]
+    [InlineData("local function f(n) if n > 0 then f(n - 1) else (a)(b) end end f(19900)", "callable", "unpack(ones)")]
+    public void WorkInProportionToTheStackIsCharged(string statement, params string[] operands)
+    {
+        var probe = new LuaProbe(statement, operands);
+
+        Assert.InRange(probe.Run(LargeSize)[^1].Work - probe.Run(LargeSize, LuaMetering.Basic)[^1].Work, 16_000, long.MaxValue);
     }
 
     private static string? FindAllocation(LuaProbe probe) => probe.Run(LargeSize / 2).Concat(probe.Run(LargeSize / 2, lacksMemory: true))
