@@ -57,6 +57,17 @@ public sealed class SampleTests : IDisposable
         await _nodes[2].WaitForOutputAsync("Welcome from");
         _nodes[0].Kill();
 
+        // The node that was killed may have been the only one that knew of the third, which then asks for a restart.
+        await Wait.UntilAsync(() => _nodes[2].HasExited || _nodes[2].Output.Contains("The cluster has formed", StringComparison.Ordinal));
+        if (_nodes[2].HasExited)
+        {
+            Assert.Equal(1, await _nodes[2].ExitCodeAsync());
+            Assert.Contains("Start it again", _nodes[2].Output, StringComparison.Ordinal);
+            _nodes[2].Dispose();
+            _nodes.RemoveAt(2);
+            Start(nodes: 3);
+        }
+
         await AddToAllAsync(node: 2, "rice");
         Assert.Equal(["milk", "rice", "tea"], await ReadAsync(node: 1, Carts[0]));
     }
