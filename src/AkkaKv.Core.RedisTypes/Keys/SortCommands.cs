@@ -122,9 +122,9 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
                 || SortPattern.TryResolve(ref x, ref inputs, x[options.By], element.Text, out element.Weight);
             if (x.Budget.IsRefused) return false;
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
-            if (x.Features.ChargesAllWork && !x.Budget.TryAdmit(WorkOfSorting * comparisonWork, memoryBytes: 0)) return false;
+            if (x.Features.ChargesAllWork && !x.Budget.TryAdmit(comparisonWork, memoryBytes: 0)) return false; // Parsing takes time too.
             if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Features, out element.Number)) continue;
-            if (x.Features.ChargesAllWork) x.Budget.ChargeElements(WorkOfSorting * comparisonWork);
+            if (x.Features.ChargesAllWork) x.Budget.ChargeElements(2 * comparisonWork);
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }
