@@ -32,6 +32,14 @@ internal interface IChangeListener
     {
     }
 
+    /// <summary>
+    /// The entry that is being applied has made a wanted change that there is no memory to report. <see cref="OnReplaced"/> follows,
+    /// unless the change is rolled back.
+    /// </summary>
+    void OnChangeMissed()
+    {
+    }
+
     /// <summary>Reports the wanted changes of an entry, in order, after the entry has become visible to all readers.</summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);
 

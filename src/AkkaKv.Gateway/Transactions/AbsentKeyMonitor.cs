@@ -32,6 +32,9 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
     /// <summary>True from an entry's first relevant change until <see cref="OnApplied"/> has recorded all of them.</summary>
     private volatile bool _isChanging;
 
+    /// <summary>The last entry that made changes which were not reported.</summary>
+    private long _missedAt;
+
     public bool IsListening => _keys.Names > 0;
 
     /// <summary>Registers a key. The caller reads the key afterwards, so that no creation is missed.</summary>
@@ -61,7 +64,7 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
             return WatchCondition.Violated;
 
         // The monitor has seen neither the entries that a snapshot has skipped, nor those of a shard that had the slot meanwhile.
-        return state.RestoredIndex > watchedAt || state.Shard?.SlotsChangedAt > watchedAt
+        return state.RestoredIndex > watchedAt || Volatile.Read(ref _missedAt) > watchedAt.Value || state.Shard?.SlotsChangedAt > watchedAt
             ? key.Seen
             : key.Seen with { UnchangedUpTo = LogIndex.Max(watchedAt, recorded) };
     }
@@ -70,6 +73,8 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
         keyEvent.Kind == KeyEvents.New && _keys.Find(key) is not null;
 
     public void OnChanging() => _isChanging = true;
+
+    public void OnChangeMissed() => Volatile.Write(ref _missedAt, view.State.AppliedIndex.Next.Value);
 
     public void OnDatabaseReplacing(int database)
     {
@@ -116,7 +121,7 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
         _isChanging = false;
     }
 
-    /// <summary>Nothing to do: <see cref="ConditionOf"/> detects a snapshot by the state itself, which is published earlier.</summary>
+    /// <summary>Comes too late for <see cref="ConditionOf"/>, which detects a snapshot by the state itself.</summary>
     public void OnReplaced()
     {
     }

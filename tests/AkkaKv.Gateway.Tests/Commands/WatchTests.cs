@@ -73,6 +73,22 @@ public sealed class WatchTests : GatewayTestBase
     }
 
     [Fact]
+    public void A_key_that_is_created_and_deleted_among_too_many_changes_to_report_aborts()
+    {
+        var (watcher, other) = (Fixture.Connect(), Fixture.Connect());
+        Fixture.Replica.State.Context.Databases.Notifier.BytesMax = 64 * 1024;
+        watcher.Run("WATCH k => OK");
+        Fixture.Connect().Run("WATCH busy => OK");
+        const string Script = """
+            local function touch(key) redis.call('set', key, 1) redis.call('del', key) end
+            for i = 1, 1000 do touch('busy') end
+            touch('k')
+            """;
+        Assert.Equal("nil", other.Do(["EVAL", Script, "0"]));
+        Assert.True(Aborts(watcher));
+    }
+
+    [Fact]
     public void A_key_that_is_created_and_deleted_while_exec_is_in_flight_aborts()
     {
         var watcher = Fixture.Connect();

@@ -132,8 +132,16 @@ internal sealed class ChangeNotifier
     private void Add(IChangeListener listener, in KeyChange change)
     {
         _bytes += ChangeBytes + (change.Key?.Length ?? 0);
-        if (_bytes <= BytesMax && _missing.Count == 0) _pending.Add((listener, change));
-        else if (!_missing.Contains(listener)) _missing.Add(listener);
+        if (_bytes <= BytesMax && _missing.Count == 0)
+        {
+            _pending.Add((listener, change));
+        }
+        else if (!_missing.Contains(listener))
+        {
+            _missing.Add(listener);
+            listener.OnChangeMissed();
+        }
+
         if (_interested.Contains(listener)) return;
         _interested.Add(listener);
         listener.OnChanging();
