@@ -14,18 +14,14 @@ internal sealed class RecordBuffer
 
     public bool IsEmpty => _length == 0;
 
-    /// <summary>True if the incomplete record is a command, or its kind has not arrived.</summary>
-    public bool MayBeCommand
-    {
-        get
-        {
-            Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 1];
-            return !IsEmpty && (CopyTo(head, default) < head.Length || head[^1] == (byte)RecordKind.Command);
-        }
-    }
-
     /// <summary>The memory of the parts. May be read from any thread.</summary>
     public long MemoryBytes { get; private set; }
+
+    /// <summary>Returns the reason why the copies of a staged value cannot be made; otherwise null.</summary>
+    public static string? CheckMemory(long length, long neededBytes, long freeBytes) =>
+        length > Limits.EntryBytesTarget && neededBytes > freeBytes
+            ? $"a value of {length} bytes needs more memory than the servers have left beside their data; give them a larger heap"
+            : null;
 
     /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
     /// <param name="freeBytes">See <see cref="MemoryAllowance.StagedCopyBytes"/>.</param>
@@ -45,8 +41,7 @@ internal sealed class RecordBuffer
         // The parts are joined, and building a collection or running a command takes another copy. The free memory falls by at least half
         // of what is still to arrive, so most records that cannot fit are refused at their start.
         var neededBytes = (Math.Max(0, missing - chunk.Length) / 2) + (length * (MayBeString(chunk) ? 1L : 2L));
-        if (length > Limits.EntryBytesTarget && neededBytes > freeBytes)
-            return $"a value of {length} bytes needs more memory than the servers have left beside their data; give them a larger heap";
+        if (CheckMemory(length, neededBytes, freeBytes) is { } problem) return problem;
         if (missing > chunk.Length) return Hold(ref chunk);
 
         record = (IsEmpty ? chunk[..missing] : Join(chunk[..missing]))[prefix.Length..];
@@ -55,12 +50,13 @@ internal sealed class RecordBuffer
     }
 
     /// <summary>Returns true if a chunk completes a record that is too long to be joined and applied on the replication thread.</summary>
-    public bool CompletesLongRecord(int chunkBytes)
+    public bool CompletesLongRecord(int chunkBytes) => _length >= Limits.ValueBytesMax && IsCompletedBy(chunkBytes);
+
+    /// <summary>Returns true if a chunk completes a command, or the kind of the incomplete record has not arrived.</summary>
+    public bool MayCompleteCommand(int chunkBytes)
     {
-        if (_length < Limits.ValueBytesMax) return false;
-        Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
-        CopyTo(prefix, default);
-        return prefix.Length + (long)BinaryPrimitives.ReadUInt32LittleEndian(prefix) <= (long)_length + chunkBytes;
+        Span<byte> head = stackalloc byte[RecordFormat.LengthBytes + 1];
+        return !IsEmpty && (CopyTo(head, default) < head.Length || (head[^1] == (byte)RecordKind.Command && IsCompletedBy(chunkBytes)));
     }
 
     /// <summary>Adds the next part of an incomplete record.</summary>
@@ -75,6 +71,13 @@ internal sealed class RecordBuffer
 
     /// <summary>Returns true if this array is the first part. All parts of a record are dropped together.</summary>
     public bool BeginsWith(byte[] part) => _parts is [var first, ..] && first == part;
+
+    private bool IsCompletedBy(int chunkBytes)
+    {
+        Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
+        CopyTo(prefix, default);
+        return prefix.Length + (long)BinaryPrimitives.ReadUInt32LittleEndian(prefix) <= (long)_length + chunkBytes;
+    }
 
     private bool MayBeString(scoped ReadOnlySpan<byte> chunk)
     {

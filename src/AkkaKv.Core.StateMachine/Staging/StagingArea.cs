@@ -66,7 +66,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             var untaken = rest;
 
             // Only a command can be refused, and then needs its parts again.
-            var held = Pending.MayBeCommand ? Pending.ToArray() : [];
+            var held = Pending.MayCompleteCommand(rest.Length) ? Pending.ToArray() : [];
             if (Pending.Take(ref rest, x.Features, allowance.StagedCopyBytes, out var record) is { } problem) return problem;
             if (record.Length > allowance.CommandBytes / 2) databases.Views.AbandonStagedParts();
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;

@@ -318,6 +318,20 @@ public sealed class StagingTests
         Assert.StartsWith("-ERR no such staging area", Commit(stream), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_cost_of_a_chunk_does_not_grow_with_the_parts_before_it()
+    {
+        const int Parts = 5000;
+        var stream = Commands($"SET k {new string('v', 2 * Parts)}");
+        _log.Do("STAGE", "BEGIN", "5");
+        for (var i = 0; i < Parts; i++) Append(i, stream.AsSpan(i, 1));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var i = Parts; i < Parts + 100; i++) Append(i, stream.AsSpan(i, 1));
+
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / 100, 0, 4 * Parts);
+    }
+
     private static KeyValueState Source()
     {
         var source = TestLog.AtLevel(FeatureLevel.V3);

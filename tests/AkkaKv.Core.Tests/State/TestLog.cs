@@ -107,7 +107,7 @@ internal sealed class TestLog : IResultSink
 
     /// <summary>Gives each later command this much memory, and lets it grow the data by as much (rule R23).</summary>
     public void LimitMemory(long bytes) =>
-        State.Context.Allowance = MemoryAllowance.Unlimited with { CommandBytes = bytes, GrowthBytes = bytes };
+        State.Context.Allowance = MemoryAllowance.Unlimited with { CommandBytes = bytes, GrowthBytes = bytes, StagedCopyBytes = bytes };
 
     public string RunInternal(Action<OperationWriter> write) => Request(0, 0, 0, write).Results;
 

@@ -71,6 +71,10 @@ internal static class StringAccess
         return x.Keyspace.Edit(target, length, x.Index);
     }
 
+    /// <summary>A growing value is copied whenever it has used up its spare capacity, and each added byte pays its share of that.</summary>
+    public static long WorkOfGrowth(long length, long addedBytes) =>
+        Math.Min(length, addedBytes * Math.Max(WorkPerAddedByte, length / GrowthStepBytes));
+
     private static long WorkOfEdit(scoped in Execution x, Item? old, int length)
     {
         if (old is null || x.Log.Databases.UndoLog.MustPreserve(old)) return length;
@@ -81,8 +85,7 @@ internal static class StringAccess
         // happens once per entry at most, so it is charged at an eighth.
         var copyWork = old.Version < x.Index ? length / 8 : 0;
 
-        // A growing value is copied whenever it has used up its spare capacity, and each added byte pays its share of that.
-        return Math.Min(length, copyWork + ((long)addedBytes * Math.Max(WorkPerAddedByte, length / GrowthStepBytes)));
+        return Math.Min(length, copyWork + WorkOfGrowth(length, addedBytes));
     }
 
     private static bool MustAllocate(scoped in Execution x, Item? old, int length) =>

@@ -27,6 +27,7 @@ internal static class ItemPatcher
         var keyspace = databases.Open(header.Database);
         var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
         x.Log.Loads.CountKept(target.Item, holders: 1);
+        if (x.Features.ChargesAllWork && AdmitExtension(ref x, target.Item, body) is { } problem) return problem;
         var isApplied = target.Item?.Type == header.Type.Code && (target.Item is CollectionItem
             ? TryPatchCollection(keyspace, target, header, body, x.Index)
             : TryPatchString(ref x, keyspace, target, header, body));
@@ -44,6 +45,16 @@ internal static class ItemPatcher
         }
 
         return edits.IsEmpty ? elements * Limits.ElementWriteBytes : null;
+    }
+
+    /// <summary>Charges for the copy that extending a string takes. Returns the reason why it cannot be made; otherwise null.</summary>
+    private static string? AdmitExtension(ref Execution x, Item? item, scoped ReadOnlySpan<byte> edits)
+    {
+        if (item?.Type != ItemType.String || !ReceivedEdit.TryTake(ref edits, out var edit) || edit.Kind != EditKind.Extend) return null;
+        var addedBytes = Math.Min(edit.Count, Limits.UploadedValueBytesMax);
+        var length = item.Value.Length + addedBytes;
+        x.Budget.ChargeBytes(StringAccess.WorkOfGrowth(length, addedBytes));
+        return RecordBuffer.CheckMemory(length, length, x.Log.Allowance.StagedCopyBytes);
     }
 
     private static bool TryPatchString(

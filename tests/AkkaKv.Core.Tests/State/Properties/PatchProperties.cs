@@ -124,6 +124,17 @@ public sealed class PatchProperties
     }
 
     [Fact]
+    public void Patch_that_extends_a_string_beyond_the_heap_is_refused()
+    {
+        Stage(ItemType.String, size: 200);
+        _target.LimitMemory(8 << 20);
+        var extension = new PatchEdit { Kind = EditKind.Extend, Position = Current.Value.Length, Count = 500 << 20 };
+
+        Assert.Contains("needs more memory", Append(_target, Encode(writer => writer.BeginPatch(0, Current, [extension]))));
+        Assert.Null(_target.State.Staging.Area);
+    }
+
+    [Fact]
     public void Patch_is_unknown_below_level_6()
     {
         _target = TestLog.AtLevel(FeatureLevel.V5);
