@@ -115,8 +115,15 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
     {
         if (!x.Budget.TryChargeElements(RankRange.WriteCost * (long)matches.Count)) return;
 
+        var bytes = matches.Count == 0 ? 0 : matches.Count * (set.Elements.Bytes / set.Count);
+        if (x.Features.ChargesAllWork)
+        {
+            bytes = matches.Sum(match => (long)set.ScoreIndex.Order.At(match.Rank).Key.Length);
+            if (!x.Budget.TryChargeElements(bytes / Limits.ElementBytes)) return;
+        }
+
         // The edit holds each member twice in buffers that double, and then the new set holds it twice.
-        if (!x.Budget.TryAdmit(elements: 0, matches.Count == 0 ? 0 : 6L * matches.Count * (set.Elements.Bytes / set.Count))) return;
+        if (!x.Budget.TryAdmit(elements: 0, 6 * bytes)) return;
         using var edit = new ScoreIndexEdit(default, matches.Count);
         foreach (var (distance, rank) in matches)
         {

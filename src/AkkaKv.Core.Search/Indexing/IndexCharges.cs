@@ -18,6 +18,9 @@ internal sealed class IndexCharges(Databases databases)
     private const int UnchargedIndexes = 4;
     private const int QueueCost = 32;
 
+    /// <summary>Finding an index with a prefix of the key costs this many elements, even if it is for another type.</summary>
+    private const int LookupCost = 4;
+
     /// <summary>The memory of an empty <see cref="LiveIndex"/>.</summary>
     private const int OpenBytes = 16 * 1024;
 
@@ -40,6 +43,7 @@ internal sealed class IndexCharges(Databases databases)
     private long _uncharged;
     private bool _hasChargedDebt;
     private long _queueingCost;
+    private long _lookupCost;
 
     public IndexDebt Debt => IndexDebt.Of(_debt.Find());
 
@@ -67,6 +71,7 @@ internal sealed class IndexCharges(Databases databases)
         _uncharged = -_allowance;
         _hasChargedDebt = false;
         _queueingCost = 0;
+        _lookupCost = 0;
         _queriedBytes = 0;
         _queried.Clear();
         ForgetWrites();
@@ -87,18 +92,22 @@ internal sealed class IndexCharges(Databases databases)
     /// <param name="indexes">The indexes with a prefix of the key. Replicas differ in the dropped ones among them.</param>
     public void AddWrite(KeyTable table, List<LiveIndex> indexes, Item? old, Item? item)
     {
+        var found = 0;
         var count = 0;
         var before = 0L;
         var after = 0L;
         foreach (var index in indexes)
         {
+            if (index.IsDropped) continue;
+            found++;
             var type = index.Definition.KeyType;
-            if (index.IsDropped || (old?.Type != type && item?.Type != type)) continue;
+            if (old?.Type != type && item?.Type != type) continue;
             count++;
             if (old?.Type == type) before += index.Weight.WorstOfDocument(old.MemoryBytes);
             if (item?.Type == type) after += index.Weight.WorstOfDocument(item.MemoryBytes);
         }
 
+        _lookupCost += LookupCost * (long)Math.Max(0, found - UnchargedIndexes);
         if (count == 0) return;
         if (!databases.UndoLog.IsRollingBack) databases.Loads.CountKept(old ?? item, holders: count);
         _queueingCost += QueueCost * (long)Math.Max(0, count - UnchargedIndexes);
@@ -112,10 +121,10 @@ internal sealed class IndexCharges(Databases databases)
     }
 
     /// <summary>Returns what the running command must be charged for queueing its keys, in elements.</summary>
-    public long TakeCharges()
+    public long TakeCharges(Features features)
     {
-        var elements = _queueingCost;
-        _queueingCost = 0;
+        var elements = _queueingCost + (features.ChargesAllWork ? _lookupCost : 0);
+        (_queueingCost, _lookupCost) = (0, 0);
         return elements;
     }
 

@@ -224,7 +224,7 @@ internal class IndexMaintainer : DerivedState
         (_roomAtStart, _movedBytes) = (Room.All, 0);
     }
 
-    public override long TakeCharges() => Charges.TakeCharges();
+    public override long TakeCharges(Features features) => Charges.TakeCharges(features);
 
     /// <summary>Adds the work that no query of the entry was charged for to the <see cref="Debt"/>. No rollback can undo that.</summary>
     public override void EndCommands(Entry entry)

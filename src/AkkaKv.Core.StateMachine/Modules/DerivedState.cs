@@ -83,7 +83,7 @@ internal class DerivedState
     }
 
     /// <summary>Returns the cost of observing the writes since the last call, in elements. The running command is charged.</summary>
-    public virtual long TakeCharges() => 0;
+    public virtual long TakeCharges(Features features) => 0;
 
     /// <summary>Follows the last command of an entry. It may still write to the system database.</summary>
     public virtual void EndCommands(Entry entry)

@@ -291,7 +291,21 @@ internal abstract class Operation : CommandSpec
         x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Observers.OnCommand is { } observer && !x.Budget.IsRefused)
             observer(this, x.Arguments, x.Keyspace.Table);
-        if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);
+        if (x.IsInLog && x.Log.Databases.Derived.TakeCharges(features) is > 0 and var elements) x.Budget.ChargeElements(elements);
+        if (x.IsInLog && features.ChargesAllWork && !IsInternal) x.Budget.ChargeBytes(WorkOfArguments(x.Arguments));
+    }
+
+    /// <summary>Each argument is parsed or looked up, even if it changes nothing. A lookup copies a long field or member.</summary>
+    private long WorkOfArguments(RequestArguments arguments)
+    {
+        const int FreeArguments = 8, WorkOfArgument = 4 * Limits.ElementWorkBytes;
+        var work = (long)WorkOfArgument * Math.Max(0, arguments.Count - FreeArguments);
+        for (var i = _elementIndex; i > 0 && i < arguments.Count; i++)
+        {
+            if (arguments[i].Length > Limits.ElementWriteBytes) work += arguments[i].Length;
+        }
+
+        return work;
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>

@@ -31,7 +31,16 @@ public sealed class CommandCostTests
 
     private static readonly CommandGroup[] Groups = [.. RandomCommands.Groups, OtherCommands()];
 
-    public static TheoryData<Extreme> Extremes => [.. Enum.GetValues<Extreme>()];
+    public static TheoryData<Extreme> Extremes =>
+    [
+        .. Enum.GetValues<Extreme>(),
+        Extreme.LongElements | Extreme.ManyElements,
+        Extreme.LongArgument | Extreme.ManyElements,
+        Extreme.ManyArguments | Extreme.ManyElements,
+        Extreme.ManyArguments | Extreme.LongElements,
+        Extreme.ManyArguments | Extreme.LongNames,
+        Extreme.ManyArguments | Extreme.LongArgument,
+    ];
 
     [Fact]
     public void EveryCommandOfClientsIsSearched() => Assert.Empty(WithoutTemplate(Groups).Select(static operation => operation.Name));
@@ -90,7 +99,7 @@ public sealed class CommandCostTests
     /// A command that lacks memory must be refused before it allocates much, whatever it is charged. Each repetition may copy the input,
     /// and set algebra copies one element before it checks its limit. A visit of many elements makes garbage, which would hide the peak.
     /// </summary>
-    private static string? FindLateRefusal(Probe probe) => probe.Data.Extreme is Extreme.ManyElements or Extreme.ManyExpired
+    private static string? FindLateRefusal(Probe probe) => probe.Data.Is(Extreme.ManyElements | Extreme.ManyExpired)
         ? null
         : probe.Large.Run(probe.Template, probe.Seed, ScarceBytes)
             .FindAllocation(factor: 0, ScarceFreeBytes + LargeSize + (CommandBench.Repetitions * probe.InputBytes));

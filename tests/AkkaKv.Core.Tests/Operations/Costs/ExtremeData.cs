@@ -3,28 +3,32 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.Tests.Operations.Costs;
 
-/// <summary>The one way in which a store, and the commands on it, are extreme.</summary>
+/// <summary>The ways in which a store, and the commands on it, are extreme. Two of them find a cost that is a product of sizes.</summary>
+[Flags]
 public enum Extreme
 {
     /// <summary>A few members, values and JSON strings are long, and differ only at their end.</summary>
-    LongElements,
+    LongElements = 1,
 
     /// <summary>The names of keys, groups and indexes are long.</summary>
-    LongNames,
+    LongNames = 2,
 
     /// <summary>One argument of each command is a long run of digits or of invalid UTF-8.</summary>
-    LongArgument,
+    LongArgument = 4,
 
-    ManyElements,
+    ManyElements = 8,
 
     /// <summary>Many keys and fields have expired together, and have not been removed yet.</summary>
-    ManyExpired,
+    ManyExpired = 16,
 
     /// <summary>The user has many rules, and key patterns that backtrack.</summary>
-    ManyRules,
+    ManyRules = 32,
+
+    /// <summary>The last one or two arguments of each command are repeated many times, unless they are long.</summary>
+    ManyArguments = 64,
 }
 
-/// <summary>Draws the commands of a group of <c>commands.txt</c>, distorted in one way. Any size gets the same commands.</summary>
+/// <summary>Draws the commands of a group of <c>commands.txt</c>, distorted as given. Any size gets the same commands.</summary>
 /// <param name="Size">The length of what is long. The number of what is many is in proportion.</param>
 internal sealed partial record ExtremeData(CommandGroup Group, Extreme Extreme, int Size)
 {
@@ -35,7 +39,11 @@ internal sealed partial record ExtremeData(CommandGroup Group, Extreme Extreme, 
     /// <summary>The long elements of one command. It may have hundreds of others.</summary>
     private const int LongElementsMax = 4;
 
+    private const int ElementsPerArgument = 16;
+
     private int Count => Size / BytesPerElement;
+
+    public bool Is(Extreme any) => (Extreme & any) != 0;
 
     /// <summary>Returns the commands that create the data. Some fail, as random commands do.</summary>
     public IEnumerable<string[]> Setup()
@@ -44,7 +52,7 @@ internal sealed partial record ExtremeData(CommandGroup Group, Extreme Extreme, 
         foreach (var template in Group.Setup) yield return Draw(template, random, isSetup: true);
         var further = Extreme switch
         {
-            Extreme.ManyElements => Growth(random),
+            _ when Is(Extreme.ManyElements) => Growth(random),
             Extreme.ManyExpired => Growth(random).Concat(Group.Name is "generic" or "search" or "other" ? ExpiringKeys() : []),
             Extreme.ManyRules => [["ACL", "SETUSER", "", User, "+@all", .. Enumerable.Range(0, Count / 64).SelectMany(RulesOf), "~?*"]],
             _ => [],
@@ -61,23 +69,30 @@ internal sealed partial record ExtremeData(CommandGroup Group, Extreme Extreme, 
 
         // Every other command names only the first key of a type, which the setup has filled, so that sets have members in common.
         if (seed % 2 == 0) command = Array.ConvertAll(command, static word => Name().IsMatch(word) ? word[..^1] + "1" : word);
-        if (Extreme == Extreme.LongArgument && command.Length > 1)
+        if (Is(Extreme.ManyArguments)) command = Lengthen(command, period: 1 + (seed / 2 % 2));
+        if (Is(Extreme.LongArgument) && command.Length > 1)
             command[random.Next(1, Math.Min(command.Length, 12))] = new string(random.Pick(['1', '\xFF', '*']), Size);
         return command;
+    }
+
+    private string[] Lengthen(string[] command, int period)
+    {
+        if (command.Length <= period || command[^period..].Any(static word => word.Length > BytesPerElement)) return command;
+        return [.. command, .. Enumerable.Repeat(command[^period..], Count / ElementsPerArgument).SelectMany(static words => words)];
     }
 
     private string[] Draw(ArgumentTemplate template, Random random, bool isSetup)
     {
         var longElements = 0;
-        var command = template.Generate(random, (pool, value) => (Extreme, pool) switch
+        var command = template.Generate(random, (pool, value) => pool switch
         {
-            (Extreme.LongElements, "member" or "value") when (isSetup || random.Next(3) == 0) && longElements++ < LongElementsMax =>
+            "member" or "value" when Is(Extreme.LongElements) && (isSetup || random.Next(3) == 0) && longElements++ < LongElementsMax =>
                 new string('x', Size) + value,
-            (Extreme.LongElements, "document") => DocumentOf($"\"{new string('x', Size)}\"", 1),
-            (Extreme.ManyElements, "document") when isSetup => DocumentOf("7", Count),
+            "document" when Is(Extreme.LongElements) => DocumentOf($"\"{new string('x', Size)}\"", 1),
+            "document" when Is(Extreme.ManyElements) && isSetup => DocumentOf("7", Count),
             _ => value,
         });
-        var prefix = new string('n', Extreme == Extreme.LongNames ? Size / 40 : 0);
+        var prefix = new string('n', Is(Extreme.LongNames) ? Size / 40 : 0);
         return [.. command.Select((word, i) => i > 0 && Name().IsMatch(word) ? prefix + word : word)];
     }
 

@@ -6,8 +6,8 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Operations.Costs;
 
 /// <summary>
-/// Tests commands whose cost is the product of two sizes (rule R27). <see cref="CommandCostTests"/> makes only one thing extreme at a
-/// time, and so does not reach them. The commands are in the notation of <c>charges.txt</c>.
+/// Tests commands whose cost is the product of two sizes (rule R27), in states that the random commands of
+/// <see cref="CommandCostTests"/> do not reach. The commands are in the notation of <c>charges.txt</c>.
 /// </summary>
 public sealed class ProductCostTests
 {
@@ -29,6 +29,7 @@ public sealed class ProductCostTests
     [InlineData("RPUSH l ‹20:«20000:e»›", "SORT l BY nosort ‹50:GET a*›", 50 * 400_000 / 4)]
     [InlineData("RPUSH l «1000000:0»x", "10× SORT l", 10 * 1_000_000)]
     [InlineData("SETRANGE b 1000000 x", "BITOP AND d b ‹1000:absent›", 1000L * 1_000_000 / 32)]
+    [InlineData("200× FT.CREATE i% ON JSON SCHEMA $.a TAG", "100× HSET h f %", 200 * 100 * 64)]
     public void CommandPaysForTheProduct(string setup, string commands, long workMin)
     {
         Assert.InRange(WorkAt(FeatureLevel.V7), 0, workMin);
@@ -46,6 +47,7 @@ public sealed class ProductCostTests
     /// <summary>Each would take several times the memory that the heaps have for a command.</summary>
     [Theory]
     [InlineData("100× XGROUP CREATE s% g 0 MKSTREAM", "XREADGROUP GROUP g «200000:c» STREAMS ‹100:s§› ‹100:>›")]
+    [InlineData("GEOADD g ‹10000:0 0 §› ; 50× GEOADD g 50 50 %«60000:m»", "GEOSEARCHSTORE d g FROMLONLAT 50 50 BYRADIUS 1 km")]
     [InlineData("SET k v", "100× FT.CREATE i% PREFIX 1000 ‹1000:%:§› SCHEMA a TAG")]
     public void CommandIsRefusedBeforeItHoldsTheProduct(string setup, string commands)
     {
