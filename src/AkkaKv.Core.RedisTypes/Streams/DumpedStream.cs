@@ -116,6 +116,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         if (isDeleted) return true;
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
+        limits.Meter?.AddUnpacked(_fields.WrittenCount);
         if (_fields.WrittenCount > limits.ValueBytesMax) _error = Errors.TooLarge;
         if (Work > limits.WorkMax || _unpackedLeft < 0) _error = LegacyErrors.TooMuchWork;
         if (_error is not null) return false;
@@ -249,7 +250,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         if (!DumpedString.TryRead(ref _remaining, out var dumped, limits.Features)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) _error = LegacyErrors.TooMuchWork;
-        return _unpackedLeft >= 0 && dumped.TryOpen(out text);
+        return _unpackedLeft >= 0 && dumped.TryOpen(out text, limits.Meter);
     }
 
     private bool TryReadId(out StreamId id, bool isRaw = false)

@@ -39,7 +39,7 @@ internal static class DumpFormat
         {
             var valueBytesMax = features.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
             if (features.ChargesTemporaryMemory && dump.Length > DumpLimits.CheckedBytesMax) return null;
-            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Check(features, valueBytesMax));
+            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Check(features, valueBytesMax, dump.Length));
             return error == LegacyErrors.TooMuchWork && features.HasLargeCommands ? null : error;
         }
 
@@ -67,7 +67,7 @@ internal static class DumpFormat
         if (!x.Budget.TryHold(DumpLimits.Overhead * (long)dump.Length)) return null;
         var limits = DumpLimits.Restore(x);
         var decoded = type.Decode((DumpType)dump[0], ContentOf(dump), limits, x.ExpiryTime);
-        x.Budget.ChargeElements(decoded.Work);
+        x.Budget.ChargeElements(Math.Max(decoded.Work, limits.Meter?.Work ?? 0));
         if (decoded.Error == LegacyErrors.TooMuchWork && x.Features.HasLargeCommands)
         {
             if (limits.WorkMax < x.Budget.Scaled(Limits.RestoredElementsMax)) x.Budget.RefuseForMemory();

@@ -75,7 +75,9 @@ internal ref struct DumpedElements
         if (!HasMore()) return false;
         if (!TryReadElement()) Error ??= BadFormat;
         var hasNumber = _collection == ItemType.SortedSet || ExpireAt < Item.NoExpiry;
-        Work += _collection == ItemType.List ? 1 : hasNumber ? 2 * WorkOfName : WorkOfName;
+        var work = _collection == ItemType.List ? 1 : hasNumber ? 2 * WorkOfName : WorkOfName;
+        Work += work;
+        _limits.Meter?.Add(work);
         if (Work > _limits.WorkMax) Error = LegacyErrors.TooMuchWork;
         return Error is null;
     }
@@ -143,7 +145,7 @@ internal ref struct DumpedElements
         if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Features)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = LegacyErrors.TooMuchWork;
-        return _unpackedLeft >= 0 && dumped.TryOpen(out text);
+        return _unpackedLeft >= 0 && dumped.TryOpen(out text, _limits.Meter);
     }
 
     private bool TryReadScore()

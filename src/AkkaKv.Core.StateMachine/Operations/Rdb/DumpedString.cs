@@ -85,10 +85,12 @@ internal readonly ref struct DumpedString
     public bool IsValid() => _code != Compressed || Lzf.TryDecompress(_bytes, default, Length, validateOnly: true);
 
     /// <summary>Decodes the string; returns false if it is corrupt. A plain string is not copied.</summary>
-    public bool TryOpen(out ReadOnlySpan<byte> value)
+    public bool TryOpen(out ReadOnlySpan<byte> value, DumpMeter? meter = null)
     {
         value = _bytes;
         if (_code == 0) return true;
+        if (_code == Compressed && Length > (long)Lzf.ExpansionMax * _bytes.Length) return false;
+        meter?.AddUnpacked(Length);
         var decoded = new byte[Length];
         value = decoded;
         if (_code == Compressed) return Lzf.TryDecompress(_bytes, decoded, Length, validateOnly: false);

@@ -7,6 +7,9 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// </summary>
 internal static class Lzf
 {
+    /// <summary>The longest back reference takes 3 bytes, and stands for 264.</summary>
+    public const int ExpansionMax = 88;
+
     /// <summary>Returns false if the data is malformed or does not decompress to <paramref name="length"/> bytes.</summary>
     /// <param name="validateOnly">Whether to validate only, without writing to the target.</param>
     public static bool TryDecompress(ReadOnlySpan<byte> source, Span<byte> target, int length, bool validateOnly)
