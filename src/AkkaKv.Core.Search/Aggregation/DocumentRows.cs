@@ -37,7 +37,7 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
         if (FindField(name) is not null) run.Fail($"Property `{BoundedText.Quote(name)}` already exists in schema");
         var column = Columns.Add(name);
         _sources[column] = _computed[column] = hit =>
-            run.Budget.Visit(IndexReader.SeekCost) && key!.ValueOf(_reader!, hit.Id, new DocumentRecord(hit.Record.Span)) is { } value
+            run.Budget.Visit(IndexReader.SeekCost) && key!.ValueOf(_reader!, hit.Id, hit.Record) is { } value
                 ? Value.Of(value.Number)
                 : default;
     }

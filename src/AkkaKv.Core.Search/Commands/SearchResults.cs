@@ -172,7 +172,12 @@ internal sealed class SearchResults
     private ReadOnlyMemory<byte>? SortKeyOf(Hit hit)
     {
         if (hit.Value is not { } value || _options.SortBy is null) return null;
-        if (value.Text is { } text) return (byte[])[(byte)'$', .. text];
+        if (value.Text is { } text)
+        {
+            if (_reader.Context.Features.ChargesAllWork) _reader.Budget.Allocate(text.Length);
+            return (byte[])[(byte)'$', .. text.Span];
+        }
+
         var isWhole = _options.Returned is null && (_options.HasContent || !IsCorrected);
         var isString = isWhole && _sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable);
         var digits = IsCorrected ? ExactNumber.Format(value.Number) : Value.FormatRounded(value.Number);

@@ -31,7 +31,7 @@ internal sealed record SearchRow(ReadOnlyMemory<byte> Key, long Version, SortVal
     public static SearchRow Read(PartReader part, WorkBudget budget)
     {
         var (key, version) = (part.TakeText(), part.TakeInteger(long.MaxValue));
-        SortValue? value = part.TakeBoolean() ? new SortValue(part.TakeDouble(), part.TakeOptional()?.ToArray()) : null;
+        SortValue? value = part.TakeBoolean() ? new SortValue(part.TakeDouble(), part.TakeOptional()) : null;
         var row = new SearchRow(key, version, value, [])
         {
             Score = part.TakeDouble(),
@@ -53,7 +53,7 @@ internal sealed record SearchRow(ReadOnlyMemory<byte> Key, long Version, SortVal
         if (Value is var (number, text))
         {
             part.Add(number);
-            part.AddOptional(text?.AsMemory());
+            part.AddOptional(text);
         }
 
         part.Add(Score);

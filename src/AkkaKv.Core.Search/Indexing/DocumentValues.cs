@@ -223,12 +223,14 @@ internal sealed class DocumentValues
 
     private string? AddVector(VectorFormat format, JsonTree document, in JsonNode array)
     {
-        var stored = _values.GetSpan(format.StoredBytes)[..format.StoredBytes];
+        // A document is charged by its size, so one that is too short for the vector must not allocate it.
+        var stored = document.Elements.Bytes < format.Dimensions ? [] : _values.GetSpan(format.StoredBytes)[..format.StoredBytes];
         var count = 0;
         foreach (var element in document.ChildrenOf(array))
         {
             if (element.Kind != JsonKind.Number) return $"Invalid JSON type in a vector: {element.TypeName}";
-            if (count < format.Dimensions && document.Budget.Visit(JsonNumber.Cost)) format.Set(stored, count, element.Number.Real);
+            if (count < format.Dimensions && document.Budget.Visit(JsonNumber.Cost) && !stored.IsEmpty)
+                format.Set(stored, count, element.Number.Real);
             count++;
         }
 

@@ -215,8 +215,9 @@ internal class IndexMaintainer : DerivedState
 
     public override bool DelaysQueriesIn(Entry entry) => HasLongBuild || IsBulk(entry);
 
-    public override void BeginEntry(Entry entry, bool isOffThread)
+    public override void BeginEntry(Entry entry, Features features, bool isOffThread)
     {
+        Workspace.Features = features;
         if (!Catalog.IsPublished) Refresh();
         Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
@@ -224,7 +225,7 @@ internal class IndexMaintainer : DerivedState
         (_roomAtStart, _movedBytes) = (Room.All, 0);
     }
 
-    public override long TakeCharges(Features features) => Charges.TakeCharges(features);
+    public override long TakeCharges() => Charges.TakeCharges(Workspace.Features);
 
     /// <summary>Adds the work that no query of the entry was charged for to the <see cref="Debt"/>. No rollback can undo that.</summary>
     public override void EndCommands(Entry entry)

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Json;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
@@ -7,7 +8,8 @@ namespace AkkaKv.Core.Search;
 /// Estimates the work of indexing documents with one schema, as the bytes that cause as much with a schema of a few different fields.
 /// Queries in the log are charged by it, so it depends only on the definition.
 /// </summary>
-internal readonly struct IndexingWeight(IndexDefinition definition)
+/// <param name="countsNestedPaths">True if a JSON path also overlaps those that continue its names, as from feature level 8.</param>
+internal readonly struct IndexingWeight(IndexDefinition definition, bool countsNestedPaths)
 {
     /// <summary>Text whose words are all different takes this many times as long, because each word is a write to a tree.</summary>
     public const int TextFactor = 16;
@@ -22,9 +24,7 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
         + (((definition.Filter?.Work ?? 0) + PathsOf(definition).Sum(static path => path.Work)) / IndexReader.IndexingCost);
 
     /// <summary>How often the fields read the part of a document that they read most.</summary>
-    private readonly int _overlap = definition.Fields
-        .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
-        .Select(static part => part.Value).Append(1).Max();
+    private readonly int _overlap = OverlapOf(definition, countsNestedPaths && definition.KeyType == ItemType.Json);
 
     /// <summary>The weight, for each byte of a document, of evaluating the filter and the open-ended paths.</summary>
     private readonly long _selectingWeight =
@@ -78,6 +78,24 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) => definition.Fields.Select(static field => field.Path)
         .Concat(definition.ScoreField is { } score ? [score] : [])
         .Concat(definition.HasDocumentLanguages ? [definition.LanguageField!] : []);
+
+    private static int OverlapOf(IndexDefinition definition, bool arePartsNested)
+    {
+        var parts = definition.Fields
+            .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path));
+        var (overlap, enclosing) = (1, new Stack<(string Part, int Reads)>());
+
+        // In this order, a part follows those that enclose it.
+        foreach (var (part, reads) in parts.OrderBy(static part => part.Key, StringComparer.Ordinal))
+        {
+            while (enclosing.TryPeek(out var outer) && !(arePartsNested && part.StartsWith(outer.Part, StringComparison.Ordinal)))
+                enclosing.Pop();
+            enclosing.Push((part, reads + (enclosing.TryPeek(out var parent) ? parent.Reads : 0)));
+            overlap = Math.Max(overlap, enclosing.Peek().Reads);
+        }
+
+        return overlap;
+    }
 
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;

@@ -22,6 +22,7 @@ internal sealed class LiveIndex
     private readonly TreeWriter _writer;
     private readonly IndexWorkspace _workspace;
     private readonly ReaderGuard _readers;
+    private readonly IndexingWeight _weight, _legacyWeight;
 
     /// <summary>Null while no key is queued.</summary>
     private KeyQueue? _queue;
@@ -61,7 +62,8 @@ internal sealed class LiveIndex
         _writer = new TreeWriter(workspace.Pages);
         _workspace = workspace;
         _readers = readers;
-        Weight = new IndexingWeight(Definition);
+        _weight = new IndexingWeight(Definition, countsNestedPaths: true);
+        _legacyWeight = new IndexingWeight(Definition, countsNestedPaths: false);
         Discard();
     }
 
@@ -72,7 +74,7 @@ internal sealed class LiveIndex
 
     public IndexDefinition Definition { get; }
 
-    public IndexingWeight Weight { get; }
+    public ref readonly IndexingWeight Weight => ref _workspace.Features.ChargesAllWork ? ref _weight : ref _legacyWeight;
 
     public IndexCounters Counters { get; } = new();
 

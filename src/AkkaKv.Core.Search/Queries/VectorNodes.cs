@@ -35,7 +35,7 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
     /// <summary>The cost of the distance of one vector, in elements.</summary>
     public long Cost => IndexReader.StepCost + (vector.Length / BytesPerElement);
 
-    public SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record) =>
+    public SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record) =>
         Of(reader, id) is { } distance ? new SortValue(distance) : null;
 
     /// <summary>Returns null if the document has no vector within the radius.</summary>

@@ -7,12 +7,19 @@ internal sealed class FieldSortKey(IndexField field) : ISortKey
 {
     private const int TextCost = 4;
 
-    public SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record)
+    public SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record)
     {
+        var document = new DocumentRecord(record.Span);
         if (field.HasTerms && !field.Is(FieldOptions.Sortable))
-            return DocumentParts.FirstString(reader.Load(record.Key), field.Path, reader.Budget) is { } text ? new(0, text) : null;
-        if (!reader.Budget.Visit(DocumentRecord.CostOf(field)) || !record.TryGet(field, out var value)) return null;
-        if (field.HasTerms) return reader.Budget.Visit(TextCost) && reader.Budget.Compare(value.Length) ? new(0, value.ToArray()) : null;
+            return DocumentParts.FirstString(reader.Load(document.Key), field.Path, reader.Budget) is { } text ? new(0, text) : null;
+        if (!reader.Budget.Visit(DocumentRecord.CostOf(field)) || !document.TryGet(field, out var value)) return null;
+        if (field.HasTerms)
+        {
+            // A late page keeps the values of all documents before it, so they are not copied.
+            record.Span.Overlaps(value, out var start);
+            return reader.Budget.Visit(TextCost) && reader.Budget.Compare(value.Length) ? new(0, record.Slice(start, value.Length)) : null;
+        }
+
         var number = IndexContent.NumberIn(value);
         return new SortValue(field.Kind == FieldKind.Geo ? number : SortedSetValue.ScoreOf(number));
     }

@@ -10,13 +10,18 @@ internal readonly record struct Hit(long Id, ReadOnlyMemory<byte> Record, SortVa
 }
 
 /// <summary>A number, or a string if <paramref name="Text"/> is set.</summary>
-internal readonly record struct SortValue(double Number, byte[]? Text = null);
+internal readonly record struct SortValue(double Number, ReadOnlyMemory<byte>? Text = null)
+{
+    public int CompareTo(SortValue other) =>
+        Text is { } text ? text.Span.SequenceCompareTo(other.Text.GetValueOrDefault().Span) : Number.CompareTo(other.Number);
+}
 
 /// <summary>Gives the documents of a query the values by which they are sorted.</summary>
 internal interface ISortKey
 {
     /// <summary>Returns null if the document has no value. Calls are fastest with ascending ids.</summary>
-    SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record);
+    /// <param name="record">The document's <see cref="DocumentRecord"/>.</param>
+    SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record);
 }
 
 /// <summary>Orders the documents of a query. Those without a value come last.</summary>
@@ -42,7 +47,7 @@ internal sealed class Ranking(ISortKey? key, bool isDescending, TieOrder ties) :
         for (var i = 0; i < ids.Count && !reader.Budget.IsExhausted; i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
-            var hit = new Hit(ids[i], documents.Value, key?.ValueOf(reader, ids[i], new DocumentRecord(documents.Value.Span)));
+            var hit = new Hit(ids[i], documents.Value, key?.ValueOf(reader, ids[i], documents.Value));
             reader.Budget.Compare(BytesToSort(hit, kept));
             if (best.Count < kept) best.Enqueue(true, hit);
             else best.EnqueueDequeue(true, hit);
@@ -60,7 +65,7 @@ internal sealed class Ranking(ISortKey? key, bool isDescending, TieOrder ties) :
 
     public static int Compare(SortValue? left, SortValue? right, bool isDescending) =>
         left is not { } one || right is not { } other ? (left is null).CompareTo(right is null)
-        : (isDescending ? -1 : 1) * (one.Text is null ? one.Number.CompareTo(other.Number) : one.Text.SequenceCompareTo(other.Text));
+        : (isDescending ? -1 : 1) * one.CompareTo(other);
 
     public int Compare(Hit left, Hit right)
     {

@@ -47,7 +47,7 @@ internal sealed class Scores : ISortKey
     /// <summary>Returns false if all documents that a query finds have the same score.</summary>
     public static bool MayDiffer(IndexDefinition definition, QueryNode query) => query.IsScored || definition.ScoreField is not null;
 
-    public SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record) => new SortValue(Of(id));
+    public SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record) => new SortValue(Of(id));
 
     /// <summary>Returns the score of a document. Calls are fastest with ascending ids.</summary>
     public double Of(long id) => PositionOf(id) is >= 0 and var position ? _sums[position] : 0;

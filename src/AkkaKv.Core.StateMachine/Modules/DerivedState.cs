@@ -78,12 +78,12 @@ internal class DerivedState
     }
 
     /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
-    public virtual void BeginEntry(Entry entry, bool isOffThread)
+    public virtual void BeginEntry(Entry entry, Features features, bool isOffThread)
     {
     }
 
     /// <summary>Returns the cost of observing the writes since the last call, in elements. The running command is charged.</summary>
-    public virtual long TakeCharges(Features features) => 0;
+    public virtual long TakeCharges() => 0;
 
     /// <summary>Follows the last command of an entry. It may still write to the system database.</summary>
     public virtual void EndCommands(Entry entry)

@@ -291,7 +291,7 @@ internal abstract class Operation : CommandSpec
         x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Observers.OnCommand is { } observer && !x.Budget.IsRefused)
             observer(this, x.Arguments, x.Keyspace.Table);
-        if (x.IsInLog && x.Log.Databases.Derived.TakeCharges(features) is > 0 and var elements) x.Budget.ChargeElements(elements);
+        if (x.IsInLog && x.Log.Databases.Derived.TakeCharges() is > 0 and var elements) x.Budget.ChargeElements(elements);
         if (x.IsInLog && features.ChargesAllWork && !IsInternal) x.Budget.ChargeBytes(WorkOfArguments(x.Arguments));
     }
 

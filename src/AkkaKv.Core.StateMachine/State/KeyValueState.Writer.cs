@@ -214,7 +214,7 @@ public sealed partial class KeyValueState
         _databases.Notifier.Begin();
         BeginWrite();
         Derived.SetDocumentMemory(Context.DocumentBytesMax = DocumentMemory.Of(Features, MemoryLimits));
-        Derived.BeginEntry(entry, isOffThread);
+        Derived.BeginEntry(entry, Features, isOffThread);
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);

@@ -176,7 +176,45 @@ public sealed class IndexingChargeTests
         Assert.Equal(default, indexes.Debt);
     }
 
-    /// <summary>Runs a script within the ordinary limits.</summary>
+    [Theory]
+    [InlineData(true, "$.a.b.c $.a.b.* $.a.* $.*", 4)]
+    [InlineData(true, "$.a.b $.a.c $.a.* $.ab $.b $.b", 2)]
+    [InlineData(false, "$.a.b.c $.a.b.* $.a.* $.*", 1)]
+    public void Paths_that_continue_each_other_overlap_from_level_8(bool countsNestedPaths, string paths, int overlap)
+    {
+        var fields = paths.Split(' ').Select(static (path, i) => $"{path} AS f{i} TEXT");
+        var store = new SearchStore($"FT.CREATE i ON JSON SCHEMA {string.Join(' ', fields)}");
+        var weight = new IndexingWeight(store.Log.State.Indexes.Catalog.All.Single().Index.Definition, countsNestedPaths);
+
+        Assert.Equal(overlap * (IndexingWeight.TextFactor - 1), weight.WorstOf(documents: 0, bytes: 1) - weight.Of(documents: 0, bytes: 1));
+    }
+
+    [Fact]
+    public void Short_document_does_not_allocate_the_vector_that_it_lacks()
+    {
+        var store = new SearchStore("FT.CREATE i ON JSON SCHEMA $.v AS v VECTOR FLAT 6 TYPE FLOAT64 DIM 32768 DISTANCE_METRIC L2");
+        store.Do("""JSON.SET first $ {"v":[1]}""");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        store.Do("""JSON.SET second $ {"v":[1]}""");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 32768 * sizeof(double) / 2);
+        Assert.Contains("the vector has 1 dimensions", store.Do("FT.INFO i"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Late_page_does_not_copy_the_sorted_values_before_it()
+    {
+        const int Documents = 500, Bytes = 3000;
+        var store = new SearchStore("FT.CREATE i SCHEMA t TAG SORTABLE");
+        for (var i = 0; i < Documents; i++) store.Do(["HSET", $"k{i}", "t", $"{i:D4}".PadRight(Bytes, 'x')]);
+        store.Settle();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Contains("k499", store.Do("FT.SEARCH i * NOCONTENT SORTBY t LIMIT 499 1"), StringComparison.Ordinal);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Documents * Bytes / 4);
+    }
+
     [Fact]
     public void Drop_that_cannot_afford_to_read_a_document_deletes_nothing()
     {
@@ -187,6 +225,7 @@ public sealed class IndexingChargeTests
         Assert.Equal((TestLog.TooLarge, 2), (store.Log.Do("FT.DROPINDEX", "i", "DD"), store.Log.State.Count));
     }
 
+    /// <summary>Runs a script within the ordinary limits.</summary>
     private static string Run(SearchStore store, string script) => store.Log.Do("EVAL", script, "1", "k");
 
     private static void Copy(SearchStore store, string prefix) => store.Do(

@@ -116,7 +116,7 @@ internal sealed partial class SearchStore(TestLog log)
     /// <summary>Does the indexing of an empty entry that is applied off the replica's thread.</summary>
     public void EndOffThread()
     {
-        log.State.Indexes.BeginEntry(log.NextEntry(payload: default), isOffThread: true);
+        log.State.Indexes.BeginEntry(log.NextEntry(payload: default), log.State.Features, isOffThread: true);
         log.State.Indexes.EndEntry(mayBuild: true);
     }
 

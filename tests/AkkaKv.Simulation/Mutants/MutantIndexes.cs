@@ -94,9 +94,9 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
 
     internal sealed class ChargesOwnBacklog(KeyValueState state) : MutantIndexes(state)
     {
-        public override void BeginEntry(Entry entry, bool isOffThread)
+        public override void BeginEntry(Entry entry, Features features, bool isOffThread)
         {
-            base.BeginEntry(entry, isOffThread);
+            base.BeginEntry(entry, features, isOffThread);
             HasChargedDebt(Charges) = !HasBacklog;
         }
 
