@@ -58,6 +58,9 @@ internal abstract class PostingsNode : QueryNode
             var term = PostingLists.TermAt(block);
             var hopeless = 0;
             if (!budget.Visit(2 * IndexReader.StepCost)) return;
+
+            // The edit distance reads only the start of a long term, but seeking its last block has copied all of it.
+            if (isFuzzy && reader.Context.Features.ChargesAllWork && !budget.Scan(term.Length)) return;
             var matches = distance?.Matches(term, budget, out hopeless) ?? pattern.Matches(term, budget);
             if (matches && budget.Allocate(ListBytes + term.Length))
                 Lists.Add(new TermList(field, lists, term.ToArray(), PostingLists.CountAt(block)));
