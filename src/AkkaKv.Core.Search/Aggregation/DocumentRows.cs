@@ -81,9 +81,12 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
         {
             _document = null;
             run.Budget.Visit(1 + (ValueCost * (long)sources.Length));
+            var before = run.Budget.MemoryBytes;
             for (var i = 0; i < sources.Length && !run.IsStopped; i++) row[sources[i].Key] = sources[i].Value(hit);
             if (run.IsStopped) break;
+            run.AddToRow(run.Budget.MemoryBytes - before);
             yield return row;
+            run.EndRow();
         }
     }
 

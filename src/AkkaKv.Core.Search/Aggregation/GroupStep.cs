@@ -51,6 +51,7 @@ internal sealed class GroupStep(int[] keys, Reducer[] reducers, Columns output) 
         }
 
         var isNew = numbers.TryAdd(_key, out var group);
+        if (isNew) run.KeepRow();
         if (isNew && run.Budget.Allocate((Value.Bytes * (keys.Length + 1L)) + (StateBytes * (long)reducers.Length))) _groups.Add([.. _key]);
         for (var i = 0; i < reducers.Length && !run.IsStopped; i++) reducers[i].Add(group, row, run);
     }

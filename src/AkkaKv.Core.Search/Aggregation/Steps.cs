@@ -20,7 +20,7 @@ internal sealed class ApplyStep(Expression expression, int column) : IStep
     {
         foreach (var row in rows)
         {
-            row[column] = expression.Evaluate(row, run);
+            row[column] = run.Evaluate(expression, row);
             if (!run.Budget.Visit(1) || run.IsStopped) break;
             yield return row;
         }
@@ -35,7 +35,7 @@ internal sealed class FilterStep(Expression condition) : IStep
     {
         foreach (var row in rows)
         {
-            var isKept = condition.Evaluate(row, run).IsTrue;
+            var isKept = run.Evaluate(condition, row).IsTrue;
             if (!run.Budget.Visit(1) || run.IsStopped) break;
             if (isKept) yield return row;
             else run.Total--;

@@ -30,6 +30,7 @@ internal sealed class TopRows(RowOrder order, long countMax, PipelineRun run)
         if (!run.Budget.Visit(comparisons * cost) || !(_last is null ? run.Budget.Allocate(bytes) : run.Budget.Compare(bytes))) return;
         foreach (ref readonly var value in row.AsSpan())
             if (value.Kind == ValueKind.Map && !run.Budget.Allocate((long)Value.ItemBytes * value.Items.Length)) return;
+        run.KeepRow();
         _rows.Add(([.. row], _added++));
         if (_rows.Count / 2 < countMax) return;
         SortAndDrop();

@@ -14,7 +14,9 @@ internal sealed class ExtremeReducer(int column, bool isMax, Features features) 
     {
         ref var best = ref StateOf(group);
         var value = run.NumberOf(row[column]) is { } number ? Value.Of(number) : row[column];
-        if (run.Budget.Compare(value.Size) && RowOrder.Compare(value, best, isMax) < 0) best = value;
+        if (!run.Budget.Compare(value.Size) || RowOrder.Compare(value, best, isMax) >= 0) return;
+        best = value;
+        if (value.Kind != ValueKind.Number) run.KeepRow();
     }
 
     public override Value ResultOf(int group, PipelineRun run) => StateOf(group).IsNull ? _ofNone : StateOf(group);
@@ -28,7 +30,10 @@ internal sealed class FirstValueReducer(int column, int? by, bool isDescending) 
         ref var first = ref StateOf(group);
         var key = by is { } other ? row[other] : default;
         if (first.Result.Kind == ValueKind.Missing || (run.Budget.Compare(key.Size) && RowOrder.Compare(key, first.Key, isDescending) < 0))
+        {
             first = (row[column].IsNull ? Value.Null : row[column], key);
+            run.KeepRow();
+        }
     }
 
     public override Value ResultOf(int group, PipelineRun run) => StateOf(group).Result;
@@ -54,7 +59,11 @@ internal sealed class ListReducer(int column) : Reducer<List<Value>>
         var values = StateOf(group) ??= [];
         _seen ??= new DistinctTuples(run);
         foreach (var value in row[column].Kind == ValueKind.List ? row[column].Items : row.AsSpan(column, 1))
-            if (_seen.TryAdd([Value.Of(group), value], out _) && !value.IsNull && run.Budget.Allocate(2 * Value.Bytes)) values.Add(value);
+        {
+            if (!_seen.TryAdd([Value.Of(group), value], out _) || value.IsNull || !run.Budget.Allocate(2 * Value.Bytes)) continue;
+            values.Add(value);
+            run.KeepRow();
+        }
     }
 
     public override Value ResultOf(int group, PipelineRun run) => run.NewList(CollectionsMarshal.AsSpan(StateOf(group)));
@@ -70,6 +79,8 @@ internal sealed class SampleReducer(int column, long size) : Reducer<(List<Value
         var sample = state.Sample ??= [];
         if (state.Seen++ < size && run.Budget.Allocate(2 * Value.Bytes)) sample.Add(row[column]);
         else if (run.RandomBelow(state.Seen) is var index && index < sample.Count) sample[(int)index] = row[column];
+        else return;
+        run.KeepRow();
     }
 
     public override Value ResultOf(int group, PipelineRun run) => run.NewList(CollectionsMarshal.AsSpan(StateOf(group).Sample));

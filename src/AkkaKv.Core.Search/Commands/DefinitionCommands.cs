@@ -12,6 +12,9 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     /// <summary>The cost of decoding or encoding one byte of a definition, in elements.</summary>
     private const int CodingCost = 2;
 
+    /// <summary>A new definition is decoded to check it, to measure it, and for its index.</summary>
+    private const int DecodingsOfNew = 3;
+
     public bool Creates => this is FtCreate;
 
     /// <summary>Encodes a definition. Returns the error if it is too large to be stored; otherwise null.</summary>
@@ -46,6 +49,7 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
         var cursor = x.GetIndexes().Resolve(name);
         own = cursor.IsFound ? NameTree.At(cursor).ToArray() : null;
         definition = cursor.IsFound ? DefinitionCodec.Decode(new IndexEntry(cursor.Value).Content)! : new IndexDefinition();
+        if (x.Features.ChargesAllWork) budget.Visit(definition.ParsingWork);
         var isCharged = cursor.IsFound && budget.Visit(CodingCost * cursor.Value.Length) && budget.Compare(definition.ParsedBytes);
         return isCharged ? Authorize(x, definition, budget) : null;
     }
@@ -60,6 +64,7 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
             // The index is created when the entry ends, together with all others that a script or a transaction has defined.
             var decoded = DefinitionCodec.Decode(encoded)!;
             x.Log.Databases.UndoLog.Reserve(decoded.ObjectBytes + decoded.ParsedBytes);
+            budget.Visit(DecodingsOfNew * decoded.ParsingWork);
         }
 
         return budget.IsExhausted ? null : Put(ref x, name, x.NewIndexEntry(encoded), budget);

@@ -58,7 +58,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var listed = new ListedIndex(indexName, indexes.Catalog.Get(indexName, entry), entry.BuildingSince);
         var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
         var isWithinBudget = !isLongBuild && budget.Compare(cursor.Value.Length)
-            && indexes.Charges.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
+            && indexes.Charges.TryChargeFirstQuery(listed.Index, entry.IsBuilding, x.Features, budget)
             && indexes.Charges.TryChargeBacklog(budget, x.Budget.IsLarge);
         var otherBytes = x.Log.Loads.ResidentBytesOf(x.Log.Databases, x.Features) + indexes.Charges.BytesBeside(listed.Index);
         var bytesMax = entry.BytesMaxBeside(otherBytes, x.Log.Allowance.CommandBytes);

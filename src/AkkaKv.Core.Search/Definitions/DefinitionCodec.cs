@@ -68,7 +68,13 @@ internal ref struct DefinitionCodec
         if (codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0) return null;
         return DocumentFilter.Parse(definition, codec._budget, out var filter) is not null || codec._budget.IsExhausted
             ? null
-            : definition with { Filter = filter, ParsedBytes = codec._budget.MemoryBytes, ObjectBytes = BytesOf(definition, bytes.Length) };
+            : definition with
+            {
+                Filter = filter,
+                ParsingWork = codec._budget.Elements,
+                ParsedBytes = codec._budget.MemoryBytes,
+                ObjectBytes = BytesOf(definition, bytes.Length),
+            };
     }
 
     /// <summary>A definition is kept as it is stored and as it is decoded. Each prefix is also in the tree of all prefixes.</summary>

@@ -38,6 +38,9 @@ internal sealed record IndexDefinition
     /// <summary>The memory of the parsed paths and filter, which can be a hundred times that of their text.</summary>
     public long ParsedBytes { get; init; }
 
+    /// <summary>The work of parsing the paths and the filter, in elements.</summary>
+    public long ParsingWork { get; init; }
+
     /// <summary>The memory of this definition and of an empty index with it, apart from <see cref="ParsedBytes"/>.</summary>
     public long ObjectBytes { get; init; }
 

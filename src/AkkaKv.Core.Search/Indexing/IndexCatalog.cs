@@ -53,10 +53,18 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
     {
         var table = databases.First.Table;
         if (!_live.TryGetValue(name, out var indexes)) _live[name] = indexes = [];
+        LiveIndex? similar = null;
         foreach (var known in indexes)
-            if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
+        {
+            if (!entry.Content.SequenceEqual(known.Encoded)) continue;
+            if (!known.IsDropped && known.Table == table) return known;
+            similar = known;
+        }
 
-        var index = new LiveIndex(entry.Content.ToArray(), table, maintainer.Workspace, maintainer.Readers) { Name = name.ToArray() };
+        // Definitions may fill the heap, so the index of a new table shares that of the previous one.
+        var encoded = similar?.Encoded ?? entry.Content.ToArray();
+        var definition = similar?.Definition ?? DefinitionCodec.Decode(encoded)!;
+        var index = new LiveIndex(encoded, definition, table, maintainer.Workspace, maintainer.Readers) { Name = name.ToArray() };
         ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);
@@ -72,6 +80,8 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         var definitions = _definitions.Find();
         if (_source == (definitions, databases.First.Table)) return false;
 
+        // The prefixes of a replaced table are freed before those of the new one are added.
+        var hasDropped = Drop(_attached.Where(index => !index.IsDropped && index.Table != databases.First.Table));
         var (table, published) = (HashValue.Of(definitions?.Elements ?? default, null, timestamp: 0), comparer.NewMap<ListedIndex>());
         var (all, aliases) = (new List<ListedIndex>((int)table.Count), new List<byte[]>());
         published.Dictionary.EnsureCapacity((int)table.Count);
@@ -90,17 +100,24 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         All = all;
         _published = published.Dictionary;
         _source = (definitions, databases.First.Table);
-        DropUnlisted();
+
+        // Creating thousands of indexes would otherwise spend most of its time here.
+        if (hasDropped || _attached.Count != All.Count + _dropped.Count) DropUnlisted();
         return true;
     }
 
     private void DropUnlisted()
     {
-        // Creating thousands of indexes would otherwise spend most of its time here.
-        if (_attached.Count == All.Count + _dropped.Count) return;
         _live.Dictionary.Clear();
         foreach (var listed in All) _live[listed.Name] = [listed.Index];
-        foreach (var index in _attached.Except(All.Select(static listed => listed.Index)).Except(_dropped).ToList())
+        Drop(_attached.Except(All.Select(static listed => listed.Index)).Except(_dropped));
+    }
+
+    /// <summary>Returns false if there is no index to drop.</summary>
+    private bool Drop(IEnumerable<LiveIndex> indexes)
+    {
+        var dropping = indexes.ToList();
+        foreach (var index in dropping)
         {
             index.IsDropped = true;
             index.Discard();
@@ -108,6 +125,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         }
 
         _dropped.RemoveAll(TryDetach);
+        return dropping.Count > 0;
     }
 
     private bool TryDetach(LiveIndex dropped)

@@ -148,10 +148,17 @@ internal sealed class IndexCharges(Databases databases)
     /// Adds the build of an index to the work of the entry's first query of it, and charges for holding it: an index that a script has
     /// created and dropped stays in the catalog's lists until the entry ends. Returns false if that exceeds the query's budget.
     /// </summary>
-    public bool TryChargeFirstQuery(LiveIndex index, bool isBuilding, WorkBudget budget)
+    public bool TryChargeFirstQuery(LiveIndex index, bool isBuilding, Features features, WorkBudget budget)
     {
         if (_queried.ContainsKey(index)) return true;
         if (isBuilding) AddWork(index.WorstBuildBytes);
+        if (features.ChargesAllWork)
+        {
+            // Each swap of databases in a script makes another index, so their memory must add up over its queries.
+            databases.UndoLog.Reserve(OpenBytes + index.Definition.ObjectBytes);
+            budget.Compare(index.Definition.ObjectBytes);
+        }
+
         return budget.Visit(_queried.Count) && budget.Allocate(OpenBytes + index.Definition.ParsedBytes);
     }
 

@@ -54,10 +54,10 @@ internal sealed class LiveIndex
     /// <summary>Null unless the contents have <see cref="IndexContent.Unmatched"/> documents.</summary>
     private UnmatchedSweep? _sweep;
 
-    public LiveIndex(byte[] encoded, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
+    public LiveIndex(byte[] encoded, IndexDefinition definition, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
     {
         Encoded = encoded;
-        Definition = DefinitionCodec.Decode(encoded)!;
+        Definition = definition;
         _table = table;
         _writer = new TreeWriter(workspace.Pages);
         _workspace = workspace;

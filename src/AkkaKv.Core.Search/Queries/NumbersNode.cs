@@ -48,11 +48,17 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
             return ids;
         }
 
+        // The query has memory for the documents, each of which may have many values.
+        var idsMax = (2 * Size) + 1;
+        if (_count > idsMax) ids.Capacity = (int)idsMax;
         foreach (var (first, count) in _spans)
         {
             var cursor = reader.Content[field].At(first);
             for (var i = 0; i < count; i++, cursor.MoveNext())
+            {
+                if (ids.Count == idsMax) IdLists.Normalize(ids);
                 if (Accepts(IndexContent.NumberIn(cursor.Key))) ids.Add(DocumentId.In(cursor.Key));
+            }
         }
 
         return IdLists.Intersect(IdLists.Normalize(ids), candidates);

@@ -50,6 +50,8 @@ internal abstract class PostingsNode : QueryNode
         if (pattern.Kind == PatternKind.Exact) Add(reader, field, lists, pattern.Text);
         if (pattern.Kind == PatternKind.Exact || !budget.Visit(IndexReader.SeekCost) || !budget.Scan(pattern.Text.Length)) return;
         var isFuzzy = pattern.Kind == PatternKind.Fuzzy && budget.Visit(pattern.Text.Length);
+        var chargesAllWork = reader.Context.Features.ChargesAllWork;
+        if (isFuzzy && chargesAllWork && !budget.Allocate(EditDistance.BytesPerByte * pattern.Text.Length)) return;
         var distance = isFuzzy ? new EditDistance(pattern.Text, pattern.Distance) : null;
         var start = pattern.Start;
         for (var block = PostingLists.Seek(lists, start, id: 0); block.IsFound && block.Key.StartsWith(start);)
@@ -60,7 +62,7 @@ internal abstract class PostingsNode : QueryNode
             if (!budget.Visit(2 * IndexReader.StepCost)) return;
 
             // The edit distance reads only the start of a long term, but seeking its last block has copied all of it.
-            if (isFuzzy && reader.Context.Features.ChargesAllWork && !budget.Scan(term.Length)) return;
+            if (isFuzzy && chargesAllWork && !budget.Scan(term.Length)) return;
             var matches = distance?.Matches(term, budget, out hopeless) ?? pattern.Matches(term, budget);
             if (matches && budget.Allocate(ListBytes + term.Length))
                 Lists.Add(new TermList(field, lists, term.ToArray(), PostingLists.CountAt(block)));

@@ -55,9 +55,10 @@ internal static class VectorSyntax
     /// <summary>Converts the vector of a query to the stored form, unless the budget is exhausted. Returns the problem, or null.</summary>
     public static string? Convert(ReadOnlySpan<byte> blob, VectorFormat format, WorkBudget budget, out byte[] vector)
     {
-        vector = new byte[format.StoredBytes];
+        vector = [];
         if (blob.Length != format.BlobBytes)
             return $"query vector blob size ({blob.Length}) does not match index's expected size ({format.BlobBytes})";
+        vector = new byte[format.StoredBytes];
         var isInvalid = budget.Allocate(vector.Length) && !format.TryConvert(blob, vector);
         return isInvalid ? "a component of the vector is not a finite number" : null;
     }

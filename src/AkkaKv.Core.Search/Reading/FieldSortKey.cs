@@ -7,11 +7,12 @@ internal sealed class FieldSortKey(IndexField field) : ISortKey
 {
     private const int TextCost = 4;
 
+    private bool IsLoaded => @field.HasTerms && !@field.Is(FieldOptions.Sortable);
+
     public SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record)
     {
         var document = new DocumentRecord(record.Span);
-        if (field.HasTerms && !field.Is(FieldOptions.Sortable))
-            return DocumentParts.FirstString(reader.Load(document.Key), field.Path, reader.Budget) is { } text ? new(0, text) : null;
+        if (IsLoaded) return Load(reader, document.Key) is { } text ? new(0, text) : null;
         if (!reader.Budget.Visit(DocumentRecord.CostOf(field)) || !document.TryGet(field, out var value)) return null;
         if (field.HasTerms)
         {
@@ -22,5 +23,20 @@ internal sealed class FieldSortKey(IndexField field) : ISortKey
 
         var number = IndexContent.NumberIn(value);
         return new SortValue(field.Kind == FieldKind.Geo ? number : SortedSetValue.ScoreOf(number));
+    }
+
+    public void Release(IndexReader reader, SortValue? value)
+    {
+        if (IsLoaded && reader.Context.Features.ChargesAllWork) reader.Budget.Release(value?.Text?.Length ?? 0);
+    }
+
+    /// <summary>From level 8, only the string stays charged, and not the memory for finding it.</summary>
+    private byte[]? Load(IndexReader reader, ReadOnlySpan<byte> key)
+    {
+        var (document, budget) = (reader.Load(key), reader.Budget);
+        var before = budget.MemoryBytes;
+        var text = DocumentParts.FirstString(document, field.Path, budget);
+        if (reader.Context.Features.ChargesAllWork) budget.Release(budget.MemoryBytes - before - (text?.Length ?? 0));
+        return text;
     }
 }

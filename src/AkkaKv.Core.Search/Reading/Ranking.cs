@@ -22,6 +22,11 @@ internal interface ISortKey
     /// <summary>Returns null if the document has no value. Calls are fastest with ascending ids.</summary>
     /// <param name="record">The document's <see cref="DocumentRecord"/>.</param>
     SortValue? ValueOf(IndexReader reader, long id, ReadOnlyMemory<byte> record);
+
+    /// <summary>Notes that a value is no longer needed.</summary>
+    void Release(IndexReader reader, SortValue? value)
+    {
+    }
 }
 
 /// <summary>Orders the documents of a query. Those without a value come last.</summary>
@@ -42,15 +47,15 @@ internal sealed class Ranking(ISortKey? key, bool isDescending, TieOrder ties) :
         if (kept == 0 || !reader.Budget.Visit(cost + (PlaceCost * (long)kept)) || !reader.Budget.Allocate(HitBytes * (long)kept)) return [];
 
         // The heap has the last of the best documents on top.
-        var best = new PriorityQueue<bool, Hit>(kept, Comparer<Hit>.Create((left, right) => Compare(right, left)));
+        var best = new PriorityQueue<SortValue?, Hit>(kept, Comparer<Hit>.Create((left, right) => Compare(right, left)));
         var documents = new IdCursor(reader.Content.Documents);
         for (var i = 0; i < ids.Count && !reader.Budget.IsExhausted; i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
             var hit = new Hit(ids[i], documents.Value, key?.ValueOf(reader, ids[i], documents.Value));
             reader.Budget.Compare(BytesToSort(hit, kept));
-            if (best.Count < kept) best.Enqueue(true, hit);
-            else best.EnqueueDequeue(true, hit);
+            if (best.Count < kept) best.Enqueue(hit.Value, hit);
+            else Replace(best, hit, reader);
         }
 
         var hits = new List<Hit>(best.Count);
@@ -74,5 +79,12 @@ internal sealed class Ranking(ISortKey? key, bool isDescending, TieOrder ties) :
         var first = new DocumentRecord(left.Record.Span);
         var second = new DocumentRecord(right.Record.Span);
         return ties.Compare(first.Version, first.Key, second.Version, second.Key);
+    }
+
+    /// <summary>Drops the last of the best documents or a further one, whichever comes later.</summary>
+    private void Replace(PriorityQueue<SortValue?, Hit> best, Hit hit, IndexReader reader)
+    {
+        var dropped = best.EnqueueDequeue(hit.Value, hit);
+        key?.Release(reader, dropped);
     }
 }

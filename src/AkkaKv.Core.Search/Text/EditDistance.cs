@@ -7,10 +7,13 @@ namespace AkkaKv.Core.Search;
 /// <summary>Finds the terms that a few insertions, deletions or replacements of characters turn into a word (Levenshtein).</summary>
 internal sealed class EditDistance
 {
+    /// <summary>The memory for each byte of the word.</summary>
+    public const long BytesPerByte = 2 * sizeof(int);
+
     /// <summary>Computing this many distances of prefixes costs one element.</summary>
     private const int CellsPerElement = 4;
 
-    private readonly List<int> _word = [];
+    private readonly List<int> _word;
     private readonly int _distanceMax;
 
     /// <summary>The distances between the part of a term that has been read and each prefix of the word.</summary>
@@ -18,6 +21,7 @@ internal sealed class EditDistance
 
     public EditDistance(ReadOnlySpan<byte> word, int distanceMax)
     {
+        _word = new List<int>(word.Length);
         while (!word.IsEmpty) _word.Add(TakeCharacter(ref word));
         (_distanceMax, _row) = (distanceMax, new int[_word.Count + 1]);
     }

@@ -295,12 +295,16 @@ internal abstract class Operation : CommandSpec
         if (x.IsInLog && features.ChargesAllWork && !IsInternal) x.Budget.ChargeBytes(WorkOfArguments(x.Arguments));
     }
 
-    /// <summary>Each argument is parsed or looked up, even if it changes nothing. A lookup copies a long field or member.</summary>
+    /// <summary>
+    /// Each argument is parsed or looked up, even if it changes nothing. A lookup copies a long field or member, for which only a command
+    /// that stores it has paid.
+    /// </summary>
     private long WorkOfArguments(RequestArguments arguments)
     {
         const int FreeArguments = 8, WorkOfArgument = 4 * Limits.ElementWorkBytes;
         var work = (long)WorkOfArgument * Math.Max(0, arguments.Count - FreeArguments);
-        for (var i = _elementIndex; i > 0 && i < arguments.Count; i++)
+        if (_elementIndex == 0 || Is(CommandFlags.DenyOutOfMemory)) return work;
+        for (var i = _elementIndex; i < arguments.Count; i++)
         {
             if (arguments[i].Length > Limits.ElementWriteBytes) work += arguments[i].Length;
         }

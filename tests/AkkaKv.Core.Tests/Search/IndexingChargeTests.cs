@@ -215,6 +215,89 @@ public sealed class IndexingChargeTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Documents * Bytes / 4);
     }
 
+    /// <summary>The values of all documents take several times the memory of a command.</summary>
+    [Theory]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @t APPLY strlen(@t) AS n GROUPBY 0 REDUCE SUM 1 @n", true)]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @t FILTER contains(@t,'y')", true)]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @t SORTBY 1 @t MAX 3", true)]
+    [InlineData("FT.SEARCH i * NOCONTENT SORTBY t DESC LIMIT 0 3", true)]
+    [InlineData("FT.SEARCH i * NOCONTENT SORTBY t LIMIT 1990 3", false)]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @t SORTBY 1 @t LIMIT 1990 3", false)]
+    [InlineData("FT.AGGREGATE i * LOAD 2 @t @k GROUPBY 1 @k REDUCE FIRST_VALUE 1 @t LIMIT 0 1", false)]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @t GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @t 1000 LIMIT 0 0", false)]
+    public void Query_holds_only_the_values_that_it_keeps(string query, bool fits)
+    {
+        var store = new SearchStore("FT.CREATE i SCHEMA k NUMERIC t TEXT NOINDEX");
+        for (var i = 0; i < 2000; i++) store.Do(["HSET", $"k{i}", "k", $"{i}", "t", $"{i:D4}".PadRight(4000, 'x')]);
+        store.Settle();
+        store.Log.LimitMemory(2 << 20);
+
+        var reply = store.Log.RunEvenIfLarge(writer => SearchStore.InTransaction(writer, query.Split(' ')));
+
+        Assert.True(fits == (reply[0] != '-'), reply[..Math.Min(200, reply.Length)]);
+    }
+
+    [Fact]
+    public void Long_fuzzy_word_is_refused_before_its_distances_are_allocated()
+    {
+        var store = new SearchStore(Create, "HSET k w word");
+        store.Log.LimitMemory(8 << 20);
+        string[] query = ["FT.SEARCH", "i", "%$p%", "PARAMS", "2", "p", new string('x', Megabyte), "DIALECT", "2"];
+
+        Assert.StartsWith("-", store.Log.RunEvenIfLarge(writer => SearchStore.InTransaction(writer, query)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Index_of_a_swapped_database_shares_the_definition_of_the_previous_one()
+    {
+        var store = new SearchStore(Create, "HSET k w word");
+        var before = store.Log.State.Indexes.Catalog.All.Single().Index;
+
+        store.Do("SWAPDB 0 1");
+
+        var after = store.Log.State.Indexes.Catalog.All.Single().Index;
+        Assert.Equal((true, false), (before.IsDropped, after.IsDropped));
+        Assert.Same(before.Definition, after.Definition);
+    }
+
+    [Fact]
+    public void Script_pays_for_the_index_of_each_database_that_it_has_swapped_in()
+    {
+        const string Script = """
+            for i = 1, 100 do
+              redis.call('SELECT', 1) redis.call('SET', 'k', 1) redis.call('FLUSHDB') redis.call('SWAPDB', 0, 1)
+              redis.call('SELECT', 0) redis.call('FT.SEARCH', 'i', '*')
+            end
+            """;
+        var store = new SearchStore($"FT.CREATE i PREFIX 1000 {SearchStore.Words(1000, 1000)} SCHEMA w TEXT");
+        store.Log.LimitMemory(8 << 20);
+
+        Assert.Matches("^-.*memory", store.Do(["EVAL", Script, "0"]));
+    }
+
+    [Fact]
+    public void Command_pays_for_compiling_the_paths_of_a_definition()
+    {
+        var store = new SearchStore("""FT.CREATE i ON JSON SCHEMA $[?(@=~"(a{16000}){0}")] AS a TAG""");
+        var before = store.Log.State.WorkDone;
+
+        Assert.Equal("OK", store.Do("FT.ALIASADD other i"));
+        Assert.InRange(store.Log.State.WorkDone - before, 16000 * Limits.ElementWorkBytes, long.MaxValue);
+    }
+
+    [Fact]
+    public void Range_takes_memory_for_its_documents_and_not_for_their_values()
+    {
+        const int Documents = 100, Values = 900;
+        var store = new SearchStore("FT.CREATE i ON JSON SCHEMA $.n[*] AS n NUMERIC");
+        for (var i = 0; i < Documents; i++) store.Do($$"""JSON.SET k{{i}} $ {"n":[{{string.Join(',', Enumerable.Range(0, Values))}}]}""");
+        store.Settle();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Contains($"total_results, {Documents},", store.Do(["FT.SEARCH", "i", "@n:[0 1000]", "LIMIT", "0", "0"]));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Documents * Values * sizeof(long) / 4);
+    }
+
     [Fact]
     public void Drop_that_cannot_afford_to_read_a_document_deletes_nothing()
     {

@@ -22,7 +22,7 @@ internal sealed class FtAggregate() : IndexQuery(
         if (Parse(arguments, reader.Definition, options, reader.Budget, handover is not null, out var query) is { } error) return error;
         if (ExpandedValue.Check(x, options.Query, reader.Definition) is { } badFormat) return badFormat;
 
-        var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
+        var run = NewRun(reader, x.RandomSeed);
         var (documents, pipeline, hits) = Find(reader, options, query, run);
         if (run.IsStopped) return run.Error;
         var rows = pipeline.Transform(documents.Read(reader, hits), isPaged: options.Cursor is not null);
@@ -34,7 +34,7 @@ internal sealed class FtAggregate() : IndexQuery(
     {
         var options = new AggregateOptions(reader.Context);
         if (Parse(arguments, reader.Definition, options, reader.Budget, mayPage: true, out var query) is { } error) return error;
-        var run = new PipelineRun(reader.Budget, reader.Comparer, randomSeed: 0);
+        var run = NewRun(reader, randomSeed: 0);
         var (documents, pipeline, hits) = Find(reader, options, query, run);
         if (run.IsStopped) return run.Error;
         var rows = PartRows.Read(documents, reader, hits);
@@ -58,6 +58,9 @@ internal sealed class FtAggregate() : IndexQuery(
         var rows = pipeline.Transform(merged, isPaged: options.Cursor is not null, areParts: query.Nearest is null);
         return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run, options.Query.IsExpanded), options, definition, run);
     }
+
+    private static PipelineRun NewRun(IndexReader reader, long randomSeed) =>
+        new(reader.Budget, reader.Comparer, randomSeed) { ReleasesRows = reader.Context.Features.ChargesAllWork };
 
     private static string? Parse(
         RequestArguments arguments, IndexDefinition definition, AggregateOptions options, WorkBudget budget, bool mayPage, out Query query)

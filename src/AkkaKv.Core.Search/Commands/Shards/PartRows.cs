@@ -31,6 +31,7 @@ internal static class PartRows
     {
         foreach (var row in rows.TakeWhile(_ => !part.IsTooLong))
         {
+            run.KeepRow(); // Its charge stands for the copy in the part.
             part.Add(true);
             if (query.Nearest is not null) part.Add(row[^2].Number);
             part.Add((long)row[^1].Number);

@@ -70,6 +70,16 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
         return Charge(bytes);
     }
 
+    /// <summary>Takes back a charge of <see cref="Allocate"/> for memory that has been let go. Its work stays charged.</summary>
+    public void Release(long bytes)
+    {
+        if (IsExhausted) return;
+        Invariant.Holds(0 <= bytes && bytes <= _memoryBytes);
+        _stepBytes = PeakBytes;
+        _memoryBytes -= bytes;
+        HeapBytes -= _overhead * bytes;
+    }
+
     /// <summary>Charges for memory that only the heap limits, see <see cref="CommandBudget.TryHold"/>.</summary>
     public bool Hold(long bytes)
     {

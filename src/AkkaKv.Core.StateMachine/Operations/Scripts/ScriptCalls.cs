@@ -12,6 +12,9 @@ internal sealed class ScriptCalls
     /// <summary>The fixed cost of a call in script steps, in addition to the command's own work.</summary>
     private const int StepsPerCall = 80;
 
+    /// <summary>The cost of checking one argument of an invalid command, in script steps.</summary>
+    private const int StepsPerArgument = 32;
+
     /// <summary>The comparisons of an ACL check that take as long as one script step.</summary>
     private const int ComparisonsPerStep = 2;
 
@@ -182,7 +185,11 @@ internal sealed class ScriptCalls
         if (Context.ValueLimit.Shortage is { } shortage && shortage.Refuses(operation)) return shortage.ScriptError;
         if (Context.Apply is { IsFull: true } && Shortage.Memory.Refuses(operation)) return Shortage.Memory.ScriptError;
         var valueBytesMax = Context.ValueLimit.Bytes ?? Limits.ValueBytesMax;
-        return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
+        var error = operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
+
+        // A command that runs pays for its arguments itself.
+        if (error is not null && Context.Features.ChargesAllWork) call.Work((long)StepsPerArgument * arguments.Count);
+        return error;
     }
 
     /// <summary>Returns true if a command accesses only keys that the script declares.</summary>
