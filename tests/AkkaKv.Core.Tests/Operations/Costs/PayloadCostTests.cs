@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Tests.State;
 
