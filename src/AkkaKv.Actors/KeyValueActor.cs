@@ -358,11 +358,11 @@ internal sealed class KeyValueActor : ReplicationShell
                     success: state => new ReplicaCallback(replica => replica.OnSnapshotLoaded(state)),
                     failure: failure => new Failed(failure)));
                 break;
-            case Effect.LoadValues e:
+            case StoreEffect.LoadValues e:
                 var self = Self;
                 e.Values.Load(isForLog: true, () => self.Tell(new ReplicaCallback(static replica => replica.OnValuesLoaded()), self));
                 break;
-            case Effect.ExecuteLargeWork e:
+            case StoreEffect.ExecuteLargeWork e:
                 Execute(e).PipeTo(
                     Self,
                     success: () => new ReplicaCallback(static replica => replica.OnLargeWorkExecuted()),
@@ -373,7 +373,7 @@ internal sealed class KeyValueActor : ReplicationShell
         }
     }
 
-    private Task Execute(Effect.ExecuteLargeWork effect)
+    private Task Execute(StoreEffect.ExecuteLargeWork effect)
     {
         var task = new Task(effect.Work.Execute, TaskCreationOptions.LongRunning);
         if (effect.IsBrief)

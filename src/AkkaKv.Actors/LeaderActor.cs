@@ -23,7 +23,7 @@ internal sealed class LeaderActor : ReplicationShell
     public LeaderActor(ReplicaOptions options)
         : base(options, Part.Leader)
     {
-        _leader = new LeaderInstance(
+        _leader = LeaderStore.NewLeader(
             options.Replication, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), new ClusterId(Guid.NewGuid()), options.Clock);
     }
 

@@ -28,6 +28,12 @@ internal static class FeatureLevel
     /// <summary>The level of the next release. It may change until then.</summary>
     public const int V8 = 8;
 
+    /// <summary>From this level on, a barrier may hold a roster.</summary>
+    public const int Rosters = V4;
+
+    /// <summary>From this level on, the leader chooses a primary (rule R33).</summary>
+    public const int Primary = V6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Current = V8;
 }

@@ -1,59 +1,12 @@
-using System.Collections.Immutable;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>
-/// The durable state from which a replica starts (rule R11). Leases and the commit index are deliberately not durable; the replica learns
-/// them again.
-/// </summary>
-/// <remarks>
-/// The snapshot and the entries must belong to one history. If the snapshot is newer than the log's base, recovery may retain the entries
-/// after it only if the log contains the snapshot's last position, including its epoch. Otherwise the log starts empty after the snapshot.
-/// </remarks>
-internal sealed record RecoveredReplica
+/// <summary>All durable state from which a replica starts (rule R11). It needs the <see cref="NotableEntries"/> of its log.</summary>
+internal sealed record RecoveredReplica : RecoveredFollower
 {
-    /// <summary>
-    /// Whether the storage votes. New storage is uninitialized, and so is storage whose damaged files were set aside (rule R12).
-    /// </summary>
-    public required StoreMode Mode { get; init; }
-
-    public required StoreId StoreId { get; init; }
-
-    /// <summary>
-    /// The number of this start of the storage, from 1. It is durable before recovery returns, so it exceeds that of every earlier
-    /// run. Lease grants and acknowledgements carry it.
-    /// </summary>
-    public required long Incarnation { get; init; }
-
-    /// <summary>The cluster, or the nomination of uninitialized storage; <see cref="ClusterId.None"/> if there is neither.</summary>
-    public required ClusterId ClusterId { get; init; }
-
-    public required Epoch Promised { get; init; }
-
-    /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the storage.</summary>
-    public StoreOrigin Origin { get; init; } = StoreOrigin.Confirmed;
-
-    /// <summary>True if the storage has replaced damaged files, and has not been refilled (R12).</summary>
-    public bool HasDiscardedData { get; init; }
-
-    /// <summary>The members of the last <see cref="Notice.ProofChanged"/>; null to take all members but learners as proven.</summary>
-    public ImmutableArray<RosterMember>? Proven { get; init; }
-
     /// <summary>The state in the snapshot; empty if there is no snapshot.</summary>
     public required KeyValueState State { get; init; }
-
-    /// <summary>The last position that <see cref="State"/> covers; <see cref="LogPosition.Start"/> without a snapshot.</summary>
-    public required LogPosition Snapshot { get; init; }
-
-    /// <summary>
-    /// The entries after the snapshot. They may exceed the memory, so the replica enumerates them once. Those that are not
-    /// <see cref="NotableEntries"/> may be omitted, except the first and the last.
-    /// </summary>
-    public required IEnumerable<Entry> Entries { get; init; }
-
-    /// <summary>The approximate size of the entries that <see cref="Entries"/> omits.</summary>
-    public long OmittedBytes { get; init; }
 
     /// <summary>Null if no value may ever be cold.</summary>
     public ValueStore? Values { get; init; }

@@ -38,7 +38,6 @@ internal sealed record Features
     {
         Level = FeatureLevel.V4,
         ScriptBytesMax = Limits.CommandMemoryBytesMax / Limits.MemoryPerToken,
-        HasRosters = true,
         HasConfigurableLimits = true,
     };
 
@@ -62,7 +61,6 @@ internal sealed record Features
         LexRangesSpanScores = true,
         HasUniqueScriptTime = true,
         OrdersAllMessages = true,
-        HasPrimary = true,
         HasBackupTime = true,
         HasModuleCategories = true,
         TellsScriptsOfFullDisks = true,
@@ -142,7 +140,7 @@ internal sealed record Features
     public bool ReadsNewDumpEncodings { get; private init; }
 
     /// <summary>The log holds the members of the cluster, which the MEMBER command changes.</summary>
-    public bool HasRosters { get; private init; }
+    public bool HasRosters => Level >= FeatureLevel.Rosters;
 
     /// <summary>
     /// <c>max-command-time</c> and <c>max-command-memory</c> replace the fixed limits on arguments, scripts, patterns and stream
@@ -200,9 +198,6 @@ internal sealed record Features
 
     /// <summary>The messages of scripts and of PUBLISH keep one order.</summary>
     public bool OrdersAllMessages { get; private init; }
-
-    /// <summary>The leader chooses a primary (rule R33).</summary>
-    public bool HasPrimary { get; private init; }
 
     /// <summary>The state holds the time of the last verified backup.</summary>
     public bool HasBackupTime { get; private init; }

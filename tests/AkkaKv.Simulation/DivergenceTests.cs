@@ -222,7 +222,7 @@ public sealed class DivergenceTests
 
     private static ReplicaStatus StatusOf(ScenarioDriver driver, int ordinal) => driver.Servers[ordinal].Replica!.Status;
 
-    private sealed class SingleVoteRules : ProtocolRules
+    private sealed class SingleVoteRules : StoreRules
     {
         public override bool IsChecksumAgreed(ReplicaSet votes, Quorum quorum) => !votes.IsEmpty;
     }

@@ -9,7 +9,7 @@ namespace AkkaKv.Simulation;
 public sealed class SlowServerTests
 {
     /// <summary>For each flaw, a scenario that the product passes, and the start of the message with which the mutant fails it.</summary>
-    private static readonly Dictionary<TimingFlaw, (Action<ProtocolRules> Scenario, string Failure)> Cases = new()
+    private static readonly Dictionary<TimingFlaw, (Action<StoreRules> Scenario, string Failure)> Cases = new()
     {
         [TimingFlaw.ToleratesAnyLateness] = (static rules => DistantFollower(rules, Light, roundTrip: 40), "writes take"),
         [TimingFlaw.ToleratesNoLateness] = (static rules => BusyMachine(rules, Light, 30_000), "all servers hold leases"),
@@ -32,7 +32,7 @@ public sealed class SlowServerTests
     {
         var flaw = Enum.Parse<TimingFlaw>(name);
         var (scenario, failure) = Cases[flaw];
-        scenario(ProtocolRules.Default);
+        scenario(StoreRules.Default);
 
         var caught = Assert.Throws<ScenarioFailedException>(() => scenario(new TimingMutant(flaw)));
 
@@ -44,35 +44,35 @@ public sealed class SlowServerTests
     [InlineData(false, 300)]
     [InlineData(true, 30)]
     public void Follower_with_a_slow_disk_delays_no_write_after_a_second(bool isLoadHeavy, double syncMilliseconds) =>
-        SlowDisk(ProtocolRules.Default, isLoadHeavy ? Heavy : Light, ordinal: 2, syncMilliseconds);
+        SlowDisk(StoreRules.Default, isLoadHeavy ? Heavy : Light, ordinal: 2, syncMilliseconds);
 
     [Theory]
     [InlineData(15)]
     [InlineData(100)]
     public void Leader_with_a_slow_disk_delays_no_write_of_a_follower_after_a_second(double syncMilliseconds) =>
-        SlowDisk(ProtocolRules.Default, Light with { Ordinal = 1 }, ordinal: 0, syncMilliseconds);
+        SlowDisk(StoreRules.Default, Light with { Ordinal = 1 }, ordinal: 0, syncMilliseconds);
 
     [Theory]
     [InlineData(false, 80)]
     [InlineData(true, 5)]
     public void Distant_follower_delays_no_write_after_a_second(bool isLoadHeavy, double roundTrip) =>
-        DistantFollower(ProtocolRules.Default, isLoadHeavy ? Heavy : Light, roundTrip);
+        DistantFollower(StoreRules.Default, isLoadHeavy ? Heavy : Light, roundTrip);
 
     [Fact]
-    public void Stuttering_follower_stays_suspended() => StutteringFollower(ProtocolRules.Default);
+    public void Stuttering_follower_stays_suspended() => StutteringFollower(StoreRules.Default);
 
     [Fact]
-    public void Slow_disk_keeps_its_lease_when_received_entries_count() => SlowDiskWithCountReceived(ProtocolRules.Default);
+    public void Slow_disk_keeps_its_lease_when_received_entries_count() => SlowDiskWithCountReceived(StoreRules.Default);
 
     [Fact]
-    public void Servers_on_a_busy_machine_keep_their_leases_under_heavy_load() => BusyMachine(ProtocolRules.Default, Heavy, 5_000);
+    public void Servers_on_a_busy_machine_keep_their_leases_under_heavy_load() => BusyMachine(StoreRules.Default, Heavy, 5_000);
 
     [Theory]
     [InlineData(30, 0)]
     [InlineData(100, 1)]
     public void Concurrent_writes_on_long_links_do_not_wait_for_each_other(double roundTrip, int ordinal) =>
-        LongLinks(ProtocolRules.Default, roundTrip, ordinal);
+        LongLinks(StoreRules.Default, roundTrip, ordinal);
 
     [Fact]
-    public void Fast_network_and_fast_disks_get_large_batches() => BatchesOnFastNetwork(ProtocolRules.Default, syncMilliseconds: 1);
+    public void Fast_network_and_fast_disks_get_large_batches() => BatchesOnFastNetwork(StoreRules.Default, syncMilliseconds: 1);
 }

@@ -15,7 +15,7 @@ public sealed partial class ProjectTests
     private static readonly string[] Core =
     [
         .. StateMachine, "AkkaKv.Core", "AkkaKv.Core.Json", "AkkaKv.Core.Probabilistic", "AkkaKv.Core.RedisTypes",
-        "AkkaKv.Core.Replication", "AkkaKv.Core.Search",
+        "AkkaKv.Core.Consensus", "AkkaKv.Core.Replication", "AkkaKv.Core.Search",
     ];
 
     /// <summary>The assemblies that each project may reference besides the base class library.</summary>
@@ -23,7 +23,8 @@ public sealed partial class ProjectTests
     {
         ["AkkaKv.Core.Primitives"] = ["AkkaKv.Resp"],
         ["AkkaKv.Core.StateMachine"] = ["AkkaKv.Core.Primitives", "AkkaKv.Lua", "AkkaKv.Resp"],
-        ["AkkaKv.Core.Replication"] = StateMachine,
+        ["AkkaKv.Core.Consensus"] = ["AkkaKv.Core.Primitives"],
+        ["AkkaKv.Core.Replication"] = [.. StateMachine, "AkkaKv.Core.Consensus"],
         ["AkkaKv.Core.RedisTypes"] = StateMachine,
         ["AkkaKv.Core.Json"] = StateMachine,
         ["AkkaKv.Core.Probabilistic"] = StateMachine,
@@ -33,7 +34,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Resp"] = [],
         ["AkkaKv.Abstractions"] = ["AkkaKv.Resp"],
         ["AkkaKv.Polling"] = [],
-        ["AkkaKv.Storage"] = [.. StateMachine, "AkkaKv.Core.Replication"],
+        ["AkkaKv.Storage"] = [.. StateMachine, "AkkaKv.Core.Consensus", "AkkaKv.Core.Replication"],
         ["AkkaKv.Actors"] = [.. Core, "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
         ["AkkaKv.Gateway"] = [.. Core, "AkkaKv.Polling", "AkkaKv.Resp", Akka],
         ["AkkaKv.RespClient"] = ["AkkaKv.Resp"],
@@ -58,7 +59,7 @@ public sealed partial class ProjectTests
         [
             "AkkaKv.Abstractions", "AkkaKv.Client", "AkkaKv.Hosting", "AkkaKv.Persistence", Akka, "Microsoft.AspNetCore",
             "Microsoft.Extensions",
-            "AkkaKv.Core.Replication", // The public types in the list of members. The sample is no friend of any project.
+            "AkkaKv.Core.Consensus", // The public types in the list of members. The sample is no friend of any project.
         ],
     };
 

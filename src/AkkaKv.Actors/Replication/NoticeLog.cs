@@ -85,37 +85,37 @@ internal static class NoticeLog
                     + "settings on all servers",
                     roster.IdOf(n.Other));
                 break;
-            case Notice.ValuesDamaged damaged:
+            case StoreNotice.ValuesDamaged damaged:
                 log.Error(
                     "{0} values are damaged on disk, such as that of the key '{1}'. Reads of them fail until another server has sent them, "
                     + "their file is readable again, or they are set or deleted. Check the disk", damaged.Count, damaged.Key);
                 break;
-            case Notice.ValuesPreloaded preloaded:
+            case StoreNotice.ValuesPreloaded preloaded:
                 log.Info("Preloaded {0} values, and {1} are only on disk", preloaded.Count, preloaded.ColdCount);
                 break;
-            case Notice.ValuesRepaired:
+            case StoreNotice.ValuesRepaired:
                 log.Info("No damaged value is left");
                 break;
-            case Notice.StateUnreadable unreadable:
+            case StoreNotice.StateUnreadable unreadable:
                 log.Error(
                     "A write cannot be applied, because {0}. This server serves no clients until it has the data from another server",
                     unreadable.Reason);
                 break;
-            case Notice.StateDiverged { Mismatch: var mismatch }:
+            case StoreNotice.StateDiverged { Mismatch: var mismatch }:
                 log.Error(
                     "This server's data has diverged: its checksum at entry {0} is {1}, the majority's is {2}. It serves no clients "
                     + "until it is repaired, which is automatic if all servers run the same build or repair-across-builds is on",
                     mismatch.Index, mismatch.Own, mismatch.Agreed);
                 break;
-            case Notice.StateRepaired:
+            case StoreNotice.StateRepaired:
                 log.Warning("This server's data was repaired and matches the majority's. It serves clients again");
                 break;
-            case Notice.PeerDiverged n:
+            case StoreNotice.PeerDiverged n:
                 log.Warning(
                     "The data of server {0} differs from the majority's. It serves no clients until it is repaired",
                     roster.IdOf(n.Replica));
                 break;
-            case Notice.ChecksumsDisputed:
+            case StoreNotice.ChecksumsDisputed:
                 log.Error("The servers' data differs and no majority agrees. Nothing is repaired. Start any server that is down");
                 break;
             case Notice.ClusterBootstrapped n:
@@ -183,7 +183,7 @@ internal static class NoticeLog
         Notice.HolderReadmitted n => $"Server {roster.IdOf(n.Replica)} may hold a read lease again",
         Notice.SnapshotOrdered n => $"Server {roster.IdOf(n.Replica)} needs a snapshot; server {roster.IdOf(n.Source)} sends it",
         Notice.LevelRaised n => $"Feature level {n.Level} is now active: all responding servers support it",
-        Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
+        StoreNotice.ChecksumsAgree => "A majority of the servers agrees on the data again",
         Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
         _ => notice.ToString(),
     };

@@ -13,7 +13,7 @@ internal static class MemoryCodec
         .Int64(limits.Max).Int64(limits.WeightedMax).Int64(limits.WeightedMin).Int64(limits.Heap.DataBytes).Int64(limits.Heap.CommandBytes)
         .Int64(limits.DataMax);
 
-    public static Message.MemoryMeasured ReadMeasured(ref WireReader reader, Epoch epoch)
+    public static StoreMessage.MemoryMeasured ReadMeasured(ref WireReader reader, Epoch epoch)
     {
         var memory = new MemoryFigures(reader.Int64(), reader.Int64(), reader.Bool());
         var limits = reader.IsAtEnd
@@ -22,9 +22,9 @@ internal static class MemoryCodec
         return limits.IsValid ? new(epoch, memory, limits) : throw new SerializationException("The memory limits are out of range.");
     }
 
-    public static Message.LimitMemory ReadLimit(ref WireReader reader, Epoch epoch)
+    public static StoreMessage.LimitMemory ReadLimit(ref WireReader reader, Epoch epoch)
     {
         var measured = ReadMeasured(ref reader, epoch);
-        return new Message.LimitMemory(epoch, measured.Memory, measured.Limits, CoversAll: !reader.IsAtEnd && reader.Bool());
+        return new StoreMessage.LimitMemory(epoch, measured.Memory, measured.Limits, CoversAll: !reader.IsAtEnd && reader.Bool());
     }
 }

@@ -28,8 +28,8 @@ internal sealed class PeerMessage(ReplicaId from, Part sender, Message message)
     /// Whether the message uses the bulk lane, which preserves order: an entry that overtook its predecessor would have to be
     /// retransmitted. Forwarded requests need no order, so short ones may overtake a large value.
     /// </summary>
-    internal bool IsBulk => Message is Message.Replicate or Message.Fetched or Message.SnapshotChunk or Message.KeysRead
-        or Message.RequestValue or Message.ValueFound or Message.Forward { Requests.Length: > ShortBytesMax };
+    internal bool IsBulk => Message is Message.Replicate or Message.Fetched or Message.SnapshotChunk or StoreMessage.KeysRead
+        or StoreMessage.RequestValue or StoreMessage.ValueFound or Message.Forward { Requests.Length: > ShortBytesMax };
 
     /// <inheritdoc/>
     public override string ToString() => $"{From} {Sender}: {Message}";

@@ -60,8 +60,8 @@ internal static class PeerMessageCodec
         Message.RequestCommit => MessageKind.RequestCommit,
         Message.SnapshotChunk => MessageKind.SnapshotChunk,
         Message.SnapshotAcknowledged => MessageKind.SnapshotAcknowledged,
-        Message.LimitMemory => MessageKind.LimitMemory,
-        Message.MemoryMeasured => MessageKind.MemoryMeasured,
+        StoreMessage.LimitMemory => MessageKind.LimitMemory,
+        StoreMessage.MemoryMeasured => MessageKind.MemoryMeasured,
         Message.DeclineLease => MessageKind.DeclineLease,
         Message.RequestSnapshot => MessageKind.RequestSnapshot,
         Message.PromiseDelayed => MessageKind.PromiseDelayed,
@@ -70,9 +70,9 @@ internal static class PeerMessageCodec
         Message.ChangeRoster => MessageKind.ChangeRoster,
         Message.AnnounceRoster => MessageKind.AnnounceRoster,
         Message.ClaimMember => MessageKind.ClaimMember,
-        Message.KeysRead => MessageKind.KeysRead,
-        Message.RequestValue => MessageKind.RequestValue,
-        Message.ValueFound => MessageKind.ValueFound,
+        StoreMessage.KeysRead => MessageKind.KeysRead,
+        StoreMessage.RequestValue => MessageKind.RequestValue,
+        StoreMessage.ValueFound => MessageKind.ValueFound,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -89,7 +89,7 @@ internal static class PeerMessageCodec
                 WriteTakeover(writer, message);
                 break;
             case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot
-                or Message.RequestValue or Message.ValueFound:
+                or StoreMessage.RequestValue or StoreMessage.ValueFound:
                 WriteSnapshot(writer, message);
                 break;
             case Message.ChangeRoster or Message.AnnounceRoster or Message.ClaimMember:
@@ -131,10 +131,10 @@ internal static class PeerMessageCodec
         Message.Replicate replicate => EntriesBytes(replicate.Entries),
         Message.Fetched fetched => EntriesBytes(fetched.Entries),
         Message.Forward forward => LengthOf(forward.Requests),
-        Message.KeysRead read => LengthOf(read.Hints),
+        StoreMessage.KeysRead read => LengthOf(read.Hints),
         Message.SnapshotChunk chunk => chunk.Bytes.Length,
-        Message.RequestValue request => request.Key.Length,
-        Message.ValueFound found => found.Value.Length,
+        StoreMessage.RequestValue request => request.Key.Length,
+        StoreMessage.ValueFound found => found.Value.Length,
         Message.Heartbeat heartbeat => heartbeat.Peers.Length * HeartbeatCodec.PeerBytes,
         Message.Promised => 128,
         _ => 0,
@@ -218,9 +218,9 @@ internal static class PeerMessageCodec
         Message.Replicate m => WriteEntries(writer.Position(m.Previous).Index(m.Commit), m.Entries),
         Message.Advance m => writer.Index(m.Commit),
         Message.Heartbeat m => HeartbeatCodec.Write(writer, m),
-        Message.LimitMemory m => MemoryCodec.Write(writer, m.Memory, m.Limits).Bool(m.CoversAll),
-        Message.MemoryMeasured m => MemoryCodec.Write(writer, m.Memory, m.Limits),
-        Message.KeysRead m => writer.Block(m.Hints),
+        StoreMessage.LimitMemory m => MemoryCodec.Write(writer, m.Memory, m.Limits).Bool(m.CoversAll),
+        StoreMessage.MemoryMeasured m => MemoryCodec.Write(writer, m.Memory, m.Limits),
+        StoreMessage.KeysRead m => writer.Block(m.Hints),
         Message.Revoke m => writer.Int64(m.Revocation),
         Message.StandDown => writer,
         Message.Fetch m => writer.Byte(m.For.Ordinal).Index(m.After).Index(m.UpTo).Int32(m.BytesMax),
@@ -245,7 +245,7 @@ internal static class PeerMessageCodec
         MessageKind.Heartbeat => HeartbeatCodec.ReadHeartbeat(ref reader, epoch),
         MessageKind.LimitMemory => MemoryCodec.ReadLimit(ref reader, epoch),
         MessageKind.MemoryMeasured => MemoryCodec.ReadMeasured(ref reader, epoch),
-        MessageKind.KeysRead => new Message.KeysRead(epoch, reader.Block().ToArray()),
+        MessageKind.KeysRead => new StoreMessage.KeysRead(epoch, reader.Block().ToArray()),
         MessageKind.Revoke => new Message.Revoke(epoch, reader.Int64()),
         MessageKind.StandDown => new Message.StandDown(epoch),
         MessageKind.Fetch => new Message.Fetch(epoch, reader.Replica(), reader.Index(), reader.Index(), reader.Int32()),
@@ -271,8 +271,9 @@ internal static class PeerMessageCodec
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),
         Message.RequestSnapshot m => writer.Index(m.AtLeast),
-        Message.RequestValue m => writer.Int64(m.Id).Index(m.ReplacedAt).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
-        Message.ValueFound m => writer.Int64(m.Id).Block(m.Value),
+        StoreMessage.RequestValue m =>
+            writer.Int64(m.Id).Index(m.ReplacedAt).Index(m.Applied).Byte(m.Database).Block(m.Key).Index(m.Version),
+        StoreMessage.ValueFound m => writer.Int64(m.Id).Block(m.Value),
         _ => throw new UnreachableException(),
     };
 
@@ -285,10 +286,10 @@ internal static class PeerMessageCodec
             case MessageKind.RequestSnapshot:
                 return new Message.RequestSnapshot(epoch, reader.Index());
             case MessageKind.RequestValue:
-                return new Message.RequestValue(
+                return new StoreMessage.RequestValue(
                     epoch, reader.Int64(), reader.Index(), reader.Index(), reader.Byte(), reader.Block().ToArray(), reader.Index());
             case MessageKind.ValueFound:
-                return new Message.ValueFound(epoch, reader.Int64(), reader.Block().ToArray());
+                return new StoreMessage.ValueFound(epoch, reader.Int64(), reader.Block().ToArray());
             case MessageKind.SnapshotAcknowledged:
                 return new Message.SnapshotAcknowledged(epoch, reader.Int64(), reader.Int64(), reader.Bool());
             case MessageKind.SnapshotChunk:

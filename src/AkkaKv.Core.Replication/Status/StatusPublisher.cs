@@ -4,9 +4,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>Describes a replica for other threads: at every heartbeat interval, and at once after some changes.</summary>
 internal sealed class StatusPublisher(
-    ReplicationSettings settings, IClock clock, ClusterClock time, Acceptor acceptor, LeaderView leader, ReplicaLog log, PersistQueue disk,
-    LogApplier applier, LeaseHolder leases, SnapshotExchange snapshots, DivergenceMonitor divergence, RosterView rosters,
-    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients, ReplayBoundary replay, ElectionContacts election)
+    ReplicationSettings settings, IClock clock, Follower follower, LogApplier applier, DivergenceMonitor divergence, MemoryGuard memory,
+    ClientService clients, ReplayBoundary replay)
 {
     private volatile ReplicaStatus? _last;
     private Instant _dueAt;
@@ -19,17 +18,17 @@ internal sealed class StatusPublisher(
         Last is var status && status.Ready && status.AsOf + settings.Lease < clock.Now ? status with { Ready = false } : status;
 
     /// <summary>True if something has changed that other threads must learn without delay.</summary>
-    public bool IsOutdated => !ReferenceEquals(Last.Roster, rosters.Committed) || Last.ProvenMembers != proven.Claimable
+    public bool IsOutdated => !ReferenceEquals(Last.Roster, follower.Rosters.Committed) || Last.ProvenMembers != follower.Proven.Claimable
         || Last.IsOutOfMemory != clients.Admission.IsOutOfMemory;
 
     /// <summary>Publishes the status of a replica that has just been recovered.</summary>
-    public void Start() => _last = Describe(leader.LastAck);
+    public void Start() => _last = Describe(follower.Leader.LastAck);
 
     public bool IsDue(Instant now) => _dueAt <= now;
 
     public void Publish(Instant now)
     {
-        guard.Observe(isShard: applier.State.Shard is not null);
+        follower.Bootstrap.Observe(isShard: applier.State.Shard is not null);
         _last = Describe(now);
         _dueAt = now + settings.HeartbeatInterval;
     }
@@ -42,6 +41,7 @@ internal sealed class StatusPublisher(
 
     private ReplicaStatus Describe(Instant now)
     {
+        var (acceptor, leader, disk, guard) = (follower.Acceptor, follower.Leader, follower.Disk, follower.Bootstrap);
         var (state, isLeaderActive) = (applier.State, leader.IsActive);
         var hasLargeCommands = applier.ServiceClock.IsPaused || now < applier.BusyUntil + settings.RequestTimeout;
 
@@ -60,12 +60,12 @@ internal sealed class StatusPublisher(
             Mode = acceptor.Mode,
             ClusterId = acceptor.Cluster,
             Epoch = acceptor.Promised,
-            EpochSince = _last is { } before && before.Epoch == acceptor.Promised ? before.EpochSince : time.Now,
+            EpochSince = _last is { } before && before.Epoch == acceptor.Promised ? before.EpochSince : follower.Time.Now,
             Leader = isLeaderActive ? acceptor.Promised.Leader : null,
             Commit = state.AppliedIndex,
-            Last = log.Last,
-            Snapshot = snapshots.Latest,
-            LeaseValid = leases.IsValid(now),
+            Last = follower.Log.Last,
+            Snapshot = follower.Snapshots.Latest,
+            LeaseValid = follower.Leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
                 && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !isLeftBehind && !guard.HasYielded
                 && !applier.AreReadsStalled && leader.AllowsServingAt(state.Level),
@@ -74,15 +74,15 @@ internal sealed class StatusPublisher(
             Divergence = divergence.Repair.Divergence,
             DivergedPeers = divergence.DivergedPeers,
             IsChecksumDisputed = divergence.IsDisputed,
-            Roster = rosters.Committed,
-            ProvenMembers = proven.Claimable,
+            Roster = follower.Rosters.Committed,
+            ProvenMembers = follower.Proven.Claimable,
             Stage = guard.Stage,
             HasDiscardedData = guard.HasDiscardedData,
             HasServingLeader = leader.IsServing && leader.IsBarrierCommitted,
             AwaitsFirstLevel = applier.AwaitsFirstLevel(acceptor.Promised) && !leader.AllowsServingAt(state.Level),
-            SearchingPeers = election.Searching,
-            EmptyPeers = election.Empty,
-            LeadingPeers = election.Leading,
+            SearchingPeers = follower.Election.Searching,
+            EmptyPeers = follower.Election.Empty,
+            LeadingPeers = follower.Election.Leading,
             OperatorReason = guard.Reason,
             Room = disk.Room,
             DiskWait = disk.Wait,

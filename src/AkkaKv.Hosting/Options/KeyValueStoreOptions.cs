@@ -329,8 +329,8 @@ public sealed record KeyValueStoreOptions
     /// <summary>The roster with which this server starts.</summary>
     internal Roster Roster => StoredRoster ?? Roster.Configured(Servers.Select(server => (server.Id, RosterAddress.Format(server))));
 
-    /// <inheritdoc cref="ReplicationSettings.Configuration"/>
-    internal ulong ConfigurationHash => ReplicationSettings.HashConfiguration(
+    /// <inheritdoc cref="ConsensusSettings.Configuration"/>
+    internal ulong ConfigurationHash => ConsensusSettings.HashConfiguration(
         [.. _servers.Select(server => server.ClusterAddress)], Lease, CountReceived, WireFormat.Version);
 
     /// <summary>The settings of this server's replication core.</summary>
@@ -338,7 +338,7 @@ public sealed record KeyValueStoreOptions
     {
         Self = Self.Ordinal,
         Roster = Roster,
-        SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
+        SharedSettings = ConsensusSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
         Configuration = ConfigurationHash,
         Bootstrap = BootstrapMode,
         BootstrapDelay = BootstrapDelay,

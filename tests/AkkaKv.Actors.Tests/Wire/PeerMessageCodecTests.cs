@@ -50,8 +50,8 @@ public sealed class PeerMessageCodecTests
         {
             nameof(Message.Inspected) => EpochBytes + 1,
             nameof(Message.Inspect) => sizeof(long),
-            nameof(Message.MemoryMeasured) => ServerLimitsBytes,
-            nameof(Message.LimitMemory) => ServerLimitsBytes + 1,
+            nameof(StoreMessage.MemoryMeasured) => ServerLimitsBytes,
+            nameof(StoreMessage.LimitMemory) => ServerLimitsBytes + 1,
             _ => 0,
         };
         for (var length = 0; length < bytes.Length - optional; length++)
@@ -61,10 +61,10 @@ public sealed class PeerMessageCodecTests
     [Fact]
     public void Memory_messages_of_an_older_build_have_no_limit_on_the_heap()
     {
-        var (measured, limit) = (Encoded(nameof(Message.MemoryMeasured)), Encoded(nameof(Message.LimitMemory)));
+        var (measured, limit) = (Encoded(nameof(StoreMessage.MemoryMeasured)), Encoded(nameof(StoreMessage.LimitMemory)));
 
-        var olderMeasured = (Message.MemoryMeasured)PeerMessageCodec.Decode(measured.AsMemory(..^ServerLimitsBytes), Sender)!.Message;
-        var olderLimit = (Message.LimitMemory)PeerMessageCodec.Decode(limit.AsMemory(..^(ServerLimitsBytes + 1)), Sender)!.Message;
+        var olderMeasured = (StoreMessage.MemoryMeasured)PeerMessageCodec.Decode(measured.AsMemory(..^ServerLimitsBytes), Sender)!.Message;
+        var olderLimit = (StoreMessage.LimitMemory)PeerMessageCodec.Decode(limit.AsMemory(..^(ServerLimitsBytes + 1)), Sender)!.Message;
 
         Assert.Equal(ServerLimits.None with { Max = olderMeasured.Memory.Max }, olderMeasured.Limits);
         Assert.Equal(ServerLimits.None with { Max = olderLimit.Memory.Max }, olderLimit.Limits);

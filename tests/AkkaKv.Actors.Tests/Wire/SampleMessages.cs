@@ -14,7 +14,8 @@ internal sealed class SampleMessages
     /// <summary>All message types.</summary>
     public static IReadOnlyList<Type> Kinds { get; } =
     [
-        .. typeof(Message).GetNestedTypes().Where(type => type.IsSubclassOf(typeof(Message)))
+        .. typeof(Message).GetNestedTypes().Concat(typeof(StoreMessage).GetNestedTypes())
+            .Where(type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract)
             .OrderBy(type => type.Name, StringComparer.Ordinal),
     ];
 

@@ -82,7 +82,7 @@ public sealed class ChecksumPollTests
     private static ChecksumPoll Open(int servers)
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(servers), Configuration = 1 };
-        var poll = new ChecksumPoll(settings, ProtocolRules.Default, settings.Roster);
+        var poll = new ChecksumPoll(settings, StoreRules.Default, settings.Roster);
         poll.NextRound(Probe, Start);
         return poll;
     }

@@ -7,7 +7,7 @@ public sealed class LatenessMonitorTests
 {
     private static readonly ReplicaId Third = new(2);
 
-    private readonly LatenessMonitor _monitor = new(ProtocolRules.Default, 3);
+    private readonly LatenessMonitor _monitor = new(StoreRules.Default, 3);
     private Instant _now = new(1_000_000_000);
     private LogIndex _last;
 

@@ -114,7 +114,7 @@ public sealed class LowPriorityRequestTests
     private static RequestForwarder NewForwarder()
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 1 };
-        return new RequestForwarder(settings, ProtocolRules.Default, 7, new EntryTracer(settings.Times, new TestClock()));
+        return new RequestForwarder(settings, StoreRules.Default, 7, new EntryTracer(settings.Times, new TestClock()));
     }
 
     private static ClientRequest RequestOf(TestReply reply, bool givesWay)

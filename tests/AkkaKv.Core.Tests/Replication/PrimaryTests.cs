@@ -27,7 +27,7 @@ public sealed class PrimaryTests
     public void Primary_stays_while_it_serves(params string[] steps)
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 42 };
-        var selector = new PrimarySelector(settings, ProtocolRules.Default, new Ready(), termStart: default);
+        var selector = new PrimarySelector(settings, StoreRules.Default, new Ready(), termStart: default);
         selector.OnReport(new PrimaryChoice(4, new ReplicaId(1)));
         selector.OnReport(new PrimaryChoice(3, new ReplicaId(2)));
 

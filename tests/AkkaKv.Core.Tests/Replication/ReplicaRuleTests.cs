@@ -271,11 +271,12 @@ public sealed partial class ReplicaRuleTests
     public void Every_message_is_for_a_replica_or_for_a_leader()
     {
         var unhandled = new List<string>();
-        var types = typeof(Message).GetNestedTypes().Where(static type => type.IsSubclassOf(typeof(Message)));
+        var types = typeof(Message).GetNestedTypes().Concat(typeof(StoreMessage).GetNestedTypes())
+            .Where(static type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract);
         foreach (var type in types)
         {
             var message = (Message)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type);
-            var leader = new LeaderInstance(Settings(), 1, Cluster, _clock);
+            var leader = LeaderStore.NewLeader(Settings(), 1, Cluster, _clock);
             leader.OnSingleton(isHere: true);
             var inspection = leader.Ready.Send[0].Message.Epoch;
             var uninitialized = new Message.Inspected(inspection, StoreMode.Blank, StoreId.None, ClusterId.None, HasActiveLeader: false);

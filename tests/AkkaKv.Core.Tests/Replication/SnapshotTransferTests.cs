@@ -34,7 +34,7 @@ public sealed class SnapshotTransferTests
     public void A_snapshot_that_could_not_be_installed_is_sent_again_from_its_beginning(int failures)
     {
         var sender = Sending();
-        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
+        var receiver = new SnapshotReceiver(_settings, StoreRules.Default, _received);
 
         for (var round = 0; round < failures; round++)
         {
@@ -110,7 +110,7 @@ public sealed class SnapshotTransferTests
     [InlineData(false)]
     public void Receiver_soon_discards_a_silent_transfer_only_if_its_log_is_blocked(bool isLogBlocked)
     {
-        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
+        var receiver = new SnapshotReceiver(_settings, StoreRules.Default, _received);
         Arrive(receiver, Sender, Position, offset: 0);
 
         receiver.Tick(_now + _settings.TakeoverTimeout, isLogBlocked);
@@ -135,7 +135,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public void First_of_two_competing_senders_completes_and_the_second_is_stopped()
     {
-        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
+        var receiver = new SnapshotReceiver(_settings, StoreRules.Default, _received);
         for (var offset = 0; offset < 30; offset += 10)
         {
             Arrive(receiver, Sender, Position, offset);
@@ -149,7 +149,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public void A_snapshot_comes_from_another_server_when_the_first_is_silent()
     {
-        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
+        var receiver = new SnapshotReceiver(_settings, StoreRules.Default, _received);
         Arrive(receiver, Sender, Position, offset: 0);
         _now += _settings.TakeoverTimeout;
         for (var offset = 0; offset < 30; offset += 10) Arrive(receiver, Other, LaterPosition, offset);
@@ -275,7 +275,7 @@ public sealed class SnapshotTransferTests
 
     private SnapshotSender Sending(long length = 35)
     {
-        var sender = new SnapshotSender(_settings, ProtocolRules.Default, _sent);
+        var sender = new SnapshotSender(_settings, StoreRules.Default, _sent);
         sender.OnOrder(new Message.SendSnapshot(CurrentEpoch, Receiver, 1, StoreId.None), ClusterId.None, LogIndex.Zero);
         sender.OnOpened(AtSender, Position, length, _now);
         return sender;

@@ -32,7 +32,7 @@ internal sealed class TestCluster
 
     public TestClock Clock { get; } = new();
 
-    public ProtocolRules Rules { get; init; } = ProtocolRules.Default;
+    public StoreRules Rules { get; init; } = StoreRules.Default;
 
     /// <summary>Returns true for the messages to drop.</summary>
     public Func<ReplicaId, Outgoing, bool> Drops { get; set; } = static (_, _) => false;

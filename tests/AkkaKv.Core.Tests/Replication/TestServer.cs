@@ -58,7 +58,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
     public void StartStandby()
     {
         var nonce = (ulong)cluster.NextNumber();
-        Leader = new LeaderInstance(cluster.Settings(Id), nonce, new ClusterId(cluster.NextGuid()), Clock, cluster.Rules);
+        Leader = LeaderStore.NewLeader(cluster.Settings(Id), nonce, new ClusterId(cluster.NextGuid()), Clock, cluster.Rules);
         Leader.Tick();
         ProcessReady();
     }
@@ -186,7 +186,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
             case Effect.CheckpointSnapshot checkpoint:
                 replica.OnSnapshotTaken(checkpoint.Position);
                 break;
-            case Effect.ExecuteLargeWork large:
+            case StoreEffect.ExecuteLargeWork large:
                 large.Work.Execute();
                 if (!HoldsLargeWork) replica.OnLargeWorkExecuted();
                 break;

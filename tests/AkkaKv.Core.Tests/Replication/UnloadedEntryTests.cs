@@ -151,7 +151,7 @@ public sealed class UnloadedEntryTests
         _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.RequestSnapshot;
         Write("first", "2");
         _cluster.Run(2_000);
-        Assert.Contains(server.Notices, static notice => notice is Notice.StateDiverged);
+        Assert.Contains(server.Notices, static notice => notice is StoreNotice.StateDiverged);
 
         // Entries are unloaded both before and after the position of the snapshot.
         WriteAndCount();
@@ -170,7 +170,7 @@ public sealed class UnloadedEntryTests
         replica.OnLargeWorkExecuted();
         _cluster.Run(5_000);
 
-        Assert.Contains(server.Notices, static notice => notice is Notice.StateRepaired);
+        Assert.Contains(server.Notices, static notice => notice is StoreNotice.StateRepaired);
         Assert.Equal(("(none)", $"{2 * Overwrites}"), (_cluster.LocalGet(2, "stray"), _cluster.LocalGet(2, "count")));
         Assert.True(LongValue == _cluster.LocalGet(2, "long"));
     }

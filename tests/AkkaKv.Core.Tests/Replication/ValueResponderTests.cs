@@ -67,7 +67,7 @@ public sealed class ValueResponderTests
     {
         var (ready, state) = (new Ready(), asking.State);
         var responder = new ValueResponder(ready);
-        var request = new Message.RequestValue(
+        var request = new StoreMessage.RequestValue(
             default, Id: 1, state.Removals.ReplacedAt(0), state.AppliedIndex, Database: 0, "page"u8.ToArray(), VersionOf(asking));
 
         responder.OnRequest(default, request);

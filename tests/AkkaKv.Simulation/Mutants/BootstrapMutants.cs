@@ -23,9 +23,9 @@ internal static class BootstrapMutants
         With("a server is seeded before it knows the roster", new Rules { AcceptsAnySnapshot = true }),
     ];
 
-    private static Mutant With(string name, ProtocolRules rules) => new(name) { Rules = (_, _) => rules };
+    private static Mutant With(string name, StoreRules rules) => new(name) { Rules = (_, _) => rules };
 
-    private sealed class Rules : ProtocolRules
+    private sealed class Rules : StoreRules
     {
         public bool SkipsListening { get; init; }
 

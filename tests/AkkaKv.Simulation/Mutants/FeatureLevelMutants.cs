@@ -25,9 +25,9 @@ internal static class FeatureLevelMutants
         },
     ];
 
-    private static Mutant With(string name, ProtocolRules rules) => new(name) { Rules = (_, _) => rules };
+    private static Mutant With(string name, StoreRules rules) => new(name) { Rules = (_, _) => rules };
 
-    private sealed class Rules : ProtocolRules
+    private sealed class Rules : StoreRules
     {
         public bool ServesWithoutLevel { get; init; }
 

@@ -24,7 +24,7 @@ internal sealed record Mutant(string Name, string? Violation = null)
     public static Mutant None { get; } = new("none");
 
     /// <summary>Creates the rules for a replica or leader, given the cluster and the local time at which it starts.</summary>
-    public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
+    public Func<SimulatedCluster, Instant, StoreRules> Rules { get; init; } = static (_, _) => StoreRules.Default;
 
     /// <summary>Creates what maintains the search indexes of a replica; null for the product's.</summary>
     public Func<KeyValueState, MutantIndexes>? Indexes { get; init; }

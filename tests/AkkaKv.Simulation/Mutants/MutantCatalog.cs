@@ -181,7 +181,10 @@ internal static class MutantCatalog
         new("servers do not take turns at eviction's room") { Rules = static (_, _) => new MutantRules { IgnoresTurns = true } },
         new("applying does not wait for memory") { Rules = static (_, _) => new MutantRules { IgnoresHeapShares = true } },
         new("withdrawn requests keep waiting") { Rules = static (_, _) => new MutantRules { KeepsWithdrawnRequests = true } },
-        new("servers do not share their reads") { Tamper = static () => static sent => sent.Message is Message.KeysRead ? null : sent },
+        new("servers do not share their reads")
+        {
+            Tamper = static () => static sent => sent.Message is StoreMessage.KeysRead ? null : sent,
+        },
         new("one replica modifies shared collections in place", ChangedView)
         {
             AfterReplicaStep = LocalStateMutations.ResetClaims,

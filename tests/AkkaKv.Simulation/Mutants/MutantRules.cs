@@ -4,7 +4,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>Protocol rules of which any can be replaced. A property that is null or false leaves its rule unchanged.</summary>
-internal sealed class MutantRules : ProtocolRules
+internal sealed class MutantRules : StoreRules
 {
     public Func<bool>? Vote { get; init; }
 

@@ -33,14 +33,14 @@ internal static class RosterMutants
             with { Violation = "I6", FirstSeed = 5 },
         With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33", FirstSeed = 2 },
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
-        With("snapshots do not store the roster", ProtocolRules.Default)
+        With("snapshots do not store the roster", StoreRules.Default)
             with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 53 },
     ];
 
     private static Mutant Counting(string name, QuorumPurpose purpose, Func<Roster, ReplicaSet> voters, ReadMode reads = ReadMode.Lease) =>
         With(name, new Rules { Purpose = purpose, Voters = voters }, reads);
 
-    private static Mutant With(string name, ProtocolRules rules, ReadMode reads = ReadMode.Lease) => new(name)
+    private static Mutant With(string name, StoreRules rules, ReadMode reads = ReadMode.Lease) => new(name)
     {
         Rules = (_, _) => rules,
         AdjustPlan = plan => plan with { Founders = 3, Faults = Competition, ReadMode = reads, MillisecondsBetweenFaults = 60 },
@@ -52,7 +52,7 @@ internal static class RosterMutants
             typeof(KeyValueState).GetProperty(nameof(KeyValueState.Stores))!.SetValue(state, StoreRegistry.Empty);
     }
 
-    private sealed class Rules : ProtocolRules
+    private sealed class Rules : StoreRules
     {
         public QuorumPurpose? Purpose { get; init; }
 

@@ -19,7 +19,7 @@ internal enum TimingFlaw
 }
 
 /// <summary>Protocol rules with one <see cref="TimingFlaw"/>.</summary>
-internal sealed class TimingMutant(TimingFlaw flaw) : ProtocolRules
+internal sealed class TimingMutant(TimingFlaw flaw) : StoreRules
 {
     public override TimeSpan LatenessTolerated(TimeSpan majorityTime, long bytes) => flaw switch
     {

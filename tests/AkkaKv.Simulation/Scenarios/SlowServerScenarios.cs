@@ -13,14 +13,14 @@ internal static class SlowServerScenarios
 
     public static WriteLoad Heavy { get; } = new(Clients: 3);
 
-    public static void SlowDisk(ProtocolRules rules, WriteLoad load, int ordinal, double syncMilliseconds) =>
+    public static void SlowDisk(StoreRules rules, WriteLoad load, int ordinal, double syncMilliseconds) =>
         OneSickServer(rules, load, ordinal, cluster => SetSyncTime(cluster, ordinal, syncMilliseconds));
 
-    public static void DistantFollower(ProtocolRules rules, WriteLoad load, double roundTrip) =>
+    public static void DistantFollower(StoreRules rules, WriteLoad load, double roundTrip) =>
         OneSickServer(rules, load, 2, cluster => cluster.MoveAway(2, roundTrip));
 
     /// <summary>A follower stops for 200 ms of every second. It soon has to keep up for longer than it runs.</summary>
-    public static void StutteringFollower(ProtocolRules rules)
+    public static void StutteringFollower(StoreRules rules)
     {
         var cluster = Start(rules);
         var healthy = cluster.Write(Light, 1_000);
@@ -39,7 +39,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>With option R a slow disk delays no write, so its replica keeps its lease.</summary>
-    public static void SlowDiskWithCountReceived(ProtocolRules rules)
+    public static void SlowDiskWithCountReceived(StoreRules rules)
     {
         var cluster = new TimedCluster(rules, TimedCluster.DefaultPlan with { CountReceived = true });
         var healthy = cluster.Write(Light, 1_000);
@@ -51,7 +51,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>Every server is descheduled now and then for several times the duration of a write.</summary>
-    public static void BusyMachine(ProtocolRules rules, WriteLoad load, double milliseconds)
+    public static void BusyMachine(StoreRules rules, WriteLoad load, double milliseconds)
     {
         var cluster = Start(rules);
         var random = new Prng(1);
@@ -61,7 +61,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>The servers share a disk that takes 5 ms for each of them, always in the same order.</summary>
-    public static void SharedDisk(ProtocolRules rules)
+    public static void SharedDisk(StoreRules rules)
     {
         var cluster = Start(rules);
         cluster.Delay = static envelope => envelope.Message is Message.Acknowledged ? 5 * (envelope.From.Ordinal + 1) : 0;
@@ -69,7 +69,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>One follower's link carries only 25 MB/s, which is supported.</summary>
-    public static void LargeEntries(ProtocolRules rules)
+    public static void LargeEntries(StoreRules rules)
     {
         var cluster = Start(rules);
         cluster.Delay = static envelope => envelope.Message is Message.Replicate replicate && envelope.IsTo(2)
@@ -78,7 +78,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>Heartbeats show whether a follower is still distant, so it needs no writes to be judged.</summary>
-    public static void DistantFollowerInIdleCluster(ProtocolRules rules)
+    public static void DistantFollowerInIdleCluster(StoreRules rules)
     {
         var cluster = Start(rules);
         cluster.MoveAway(2, 40);
@@ -92,7 +92,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>Only a write shows whether a disk is still slow. The replica is readmitted, and delays one write if it is.</summary>
-    public static void SlowDiskInIdleCluster(ProtocolRules rules)
+    public static void SlowDiskInIdleCluster(StoreRules rules)
     {
         var cluster = Start(rules);
         var healthy = cluster.Write(Light, 1_000);
@@ -105,7 +105,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>A follower's disk hangs, and it falls far behind. Writes are throttled until it is clear that it does not gain.</summary>
-    public static void FollowerThatDoesNotGain(ProtocolRules rules)
+    public static void FollowerThatDoesNotGain(StoreRules rules)
     {
         var cluster = new TimedCluster(rules, TimedCluster.DefaultPlan with { LogTailBytes = 512 * 1024 });
         var burst = new WriteLoad(ValueBytes: 60_000);
@@ -119,7 +119,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>All servers are far apart. Concurrent writes take one round trip at the leader, and two at a follower.</summary>
-    public static void LongLinks(ProtocolRules rules, double roundTrip, int ordinal)
+    public static void LongLinks(StoreRules rules, double roundTrip, int ordinal)
     {
         var cluster = Start(rules);
         cluster.Delay = _ => roundTrip / 2;
@@ -133,7 +133,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>On a fast network each entry has the writes of about half of the clients, however slow the disks are.</summary>
-    public static void BatchesOnFastNetwork(ProtocolRules rules, double syncMilliseconds)
+    public static void BatchesOnFastNetwork(StoreRules rules, double syncMilliseconds)
     {
         var cluster = Start(rules);
         for (var ordinal = 0; ordinal < cluster.Servers.Length; ordinal++) SetSyncTime(cluster, ordinal, syncMilliseconds);
@@ -143,7 +143,7 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>After the first second the sick server delays no write and has no lease. It gets its lease back when it recovers.</summary>
-    private static void OneSickServer(ProtocolRules rules, WriteLoad load, int ordinal, Action<TimedCluster> fault)
+    private static void OneSickServer(StoreRules rules, WriteLoad load, int ordinal, Action<TimedCluster> fault)
     {
         var cluster = Start(rules);
         var healthy = cluster.Write(load, load == Heavy ? 100 : 1_000);
@@ -164,7 +164,7 @@ internal static class SlowServerScenarios
         cluster.Finish();
     }
 
-    private static TimedCluster Start(ProtocolRules rules) => new(rules, TimedCluster.DefaultPlan);
+    private static TimedCluster Start(StoreRules rules) => new(rules, TimedCluster.DefaultPlan);
 
     private static void SetSyncTime(TimedCluster cluster, int ordinal, double milliseconds) =>
         cluster.Servers[ordinal].DiskSlowness = milliseconds / TimedCluster.DefaultPlan.SyncMilliseconds;

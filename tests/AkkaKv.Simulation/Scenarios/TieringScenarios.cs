@@ -58,7 +58,7 @@ internal static class TieringScenarios
             member.Start();
 
             // The leader gets the server's limits before that server can learn of the store's, and exit.
-            driver.Filter = static sent => sent.Message is Message.LimitMemory && sent.IsTo(2) ? Delivery.Lost : Delivery.Normal;
+            driver.Filter = static sent => sent.Message is StoreMessage.LimitMemory && sent.IsTo(2) ? Delivery.Lost : Delivery.Normal;
             driver.Run(500);
             driver.Filter = static _ => Delivery.Normal;
             driver.Run(1_500);

@@ -13,7 +13,7 @@ internal sealed class TimedCluster
     private readonly long[] _lastArrival;
     private int _keys;
 
-    public TimedCluster(ProtocolRules rules, Plan plan)
+    public TimedCluster(StoreRules rules, Plan plan)
     {
         _driver = new ScenarioDriver(new Mutant("timing") { Rules = (_, _) => rules }, plan);
         _lastArrival = new long[plan.Servers * plan.Servers];

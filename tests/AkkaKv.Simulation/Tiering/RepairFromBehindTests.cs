@@ -30,7 +30,7 @@ public sealed class RepairFromBehindTests
         _driver.Run(1_000);
         _driver.Filter = static envelope => envelope.Message switch
         {
-            Message.RequestValue => envelope.IsTo(Behind) ? Delivery.Normal : Delivery.Lost,
+            StoreMessage.RequestValue => envelope.IsTo(Behind) ? Delivery.Normal : Delivery.Lost,
             _ => envelope.IsTo(Behind) ? Delivery.Lost : Delivery.Normal,
         };
         _driver.Execute(Leader, missed.Split(' '));

@@ -94,8 +94,8 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
 
     public void AfterReplicaStep(Replica replica)
     {
-        Repairs += replica.Ready.Notices.Count(static notice => notice is Notice.ValuesRepaired);
-        UnreadableStates += replica.Ready.Notices.Count(static notice => notice is Notice.StateUnreadable);
+        Repairs += replica.Ready.Notices.Count(static notice => notice is StoreNotice.ValuesRepaired);
+        UnreadableStates += replica.Ready.Notices.Count(static notice => notice is StoreNotice.StateUnreadable);
         if (!HasDamagedAny && UnreadableStates + replica.DamagedValues > 0)
             throw new SafetyViolationException($"R38: {server.Id} has lost a value, although its disk is intact");
         if (replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false, Residency: { } residency } }) return;

@@ -163,13 +163,13 @@ public sealed class UnreadableValueTests : IValueReaders
     {
         var settings = new ReplicationSettings { Self = default, Roster = Roster.Configured(1), Configuration = 1 };
         var (ready, reads) = (new Ready(), Values.Reads);
-        var loader = new EntryLoader(settings, ProtocolRules.Default, new SimulatedClock(new Timeline(), 0, 0), ready);
+        var loader = new EntryLoader(settings, StoreRules.Default, new SimulatedClock(new Timeline(), 0, 0), ready);
         _store.Do("BITOP", "AND", "result", "large", "key");
         FailFor(1);
 
         while (loader.Prepare(_store.LastEntry, _state) == EntryValues.Loading)
         {
-            foreach (var load in ready.Effects.OfType<Effect.LoadValues>()) load.Values.Load(isForLog: true, loader.OnLoaded);
+            foreach (var load in ready.Effects.OfType<StoreEffect.LoadValues>()) load.Values.Load(isForLog: true, loader.OnLoaded);
             ready.Effects.Clear();
             for (; _background is [var work, ..]; _background.RemoveAt(0)) work();
         }
@@ -206,7 +206,8 @@ public sealed class UnreadableValueTests : IValueReaders
     {
         var (ready, stub) = (new Ready(), Stub("large"));
         var responder = new ValueResponder(ready);
-        var request = new Message.RequestValue(default, 1, _state.AppliedIndex, _state.AppliedIndex + 9, 0, stub.KeyArray, stub.Version);
+        var request = new StoreMessage.RequestValue(
+            default, 1, _state.AppliedIndex, _state.AppliedIndex + 9, 0, stub.KeyArray, stub.Version);
         responder.OnRequest(default, request with { Id = 0, ReplacedAt = request.Applied });
         for (var i = 0; i < 200; i++) responder.OnRequest(default, request);
 
@@ -216,7 +217,7 @@ public sealed class UnreadableValueTests : IValueReaders
         responder.Step(_state, default);
 
         Assert.Equal(1 + (ValueRepair.BatchBytesMax / stub.MemoryBytes), ready.Send.Count);
-        Assert.All(ready.Send, static sent => Assert.True(sent.Message is Message.ValueFound { Id: 1 }));
+        Assert.All(ready.Send, static sent => Assert.True(sent.Message is StoreMessage.ValueFound { Id: 1 }));
     }
 
     [Theory]

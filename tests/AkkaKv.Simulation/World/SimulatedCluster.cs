@@ -331,7 +331,7 @@ internal sealed class SimulatedCluster
 
     public ulong NextNonce() => _mutant.Nonce ?? _random.NextBits();
 
-    public ProtocolRules RulesFor(Instant start) => _mutant.Rules(this, start);
+    public StoreRules RulesFor(Instant start) => _mutant.Rules(this, start);
 
     public void OnReplicaStep(SimulatedServer server)
     {

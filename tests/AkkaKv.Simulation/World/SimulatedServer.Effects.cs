@@ -73,10 +73,10 @@ internal sealed partial class SimulatedServer
                 }
 
                 break;
-            case Effect.ExecuteLargeWork large:
+            case StoreEffect.ExecuteLargeWork large:
                 ExecuteLargeWork(large.Work, large.IsBrief, replica);
                 break;
-            case Effect.LoadValues load:
+            case StoreEffect.LoadValues load:
                 load.Values.Load(isForLog: true, () => PostToReplica(replica.OnValuesLoaded));
                 break;
             default:

@@ -59,10 +59,10 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether the server runs the next version from its next start on.</summary>
     public bool IsUpgraded { get; private set; }
 
-    /// <summary>See <see cref="ReplicationSettings.Build"/>. It takes effect at the next start.</summary>
+    /// <summary>See <see cref="ConsensusSettings.Build"/>. It takes effect at the next start.</summary>
     public ulong Build { get; set; } = 1;
 
-    /// <summary>See <see cref="ReplicationSettings.RepairAcrossBuilds"/>. It takes effect at the next start.</summary>
+    /// <summary>See <see cref="ConsensusSettings.RepairAcrossBuilds"/>. It takes effect at the next start.</summary>
     public bool RepairsAcrossBuilds { get; set; }
 
     /// <summary>The heap of the running process.</summary>
@@ -116,7 +116,7 @@ internal sealed partial class SimulatedServer
     public void StartLeader()
     {
         if (!IsUp || _isLeaving || Leader is not null) return;
-        var leader = new LeaderInstance(
+        var leader = LeaderStore.NewLeader(
             _cluster.SettingsOf(Id), _cluster.NextNonce(), new ClusterId(_random.NextGuid()), Clock, _cluster.RulesFor(Clock.Now));
         Leader = leader;
         LeaderCommitSeen = default;

@@ -60,15 +60,15 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     {
         switch (notice)
         {
-            case Notice.StateDiverged when !IsIn(server.Replica!.State):
-            case Notice.StateUnreadable when !server.Tiering.HasDamagedAny:
-            case Notice.ChecksumsDisputed when Count == 0:
+            case StoreNotice.StateDiverged when !IsIn(server.Replica!.State):
+            case StoreNotice.StateUnreadable when !server.Tiering.HasDamagedAny:
+            case StoreNotice.ChecksumsDisputed when Count == 0:
                 throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
-            case Notice.StateDiverged or Notice.StateUnreadable:
+            case StoreNotice.StateDiverged or StoreNotice.StateUnreadable:
                 _alarmedGeneration[server.Id.Ordinal] = server.Generation;
                 Alarms++;
                 break;
-            case Notice.StateRepaired:
+            case StoreNotice.StateRepaired:
                 if (IsIn(server.Replica!.State))
                     throw new SafetyViolationException($"R25: {server.Id} reports a repair, and is still wrong");
                 _alarmedGeneration[server.Id.Ordinal] = null;
@@ -83,7 +83,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     public void OnServed(SimulatedServer server)
     {
         // Notices of alarms and repairs are only delivered at the end of a step.
-        var isRepaired = server.Replica!.Ready.Notices.Exists(static notice => notice is Notice.StateRepaired);
+        var isRepaired = server.Replica!.Ready.Notices.Exists(static notice => notice is StoreNotice.StateRepaired);
         if (IsAlarmed(server) && !isRepaired) throw new SafetyViolationException($"R25: {server.Id} has diverged, and serves a client");
     }
 

@@ -17,7 +17,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
     /// The commit index is not stored. But no leader appends to more than this many uncommitted entries (R18), so an entry is committed if
     /// that many of its epoch follow it.
     /// </summary>
-    private const int UncommittedMax = ReplicationSettings.EntriesInFlightDefault + EntryWindow.EntriesMax;
+    private const int UncommittedMax = ConsensusSettings.EntriesInFlightDefault + EntryWindow.EntriesMax;
 
     /// <summary>Each repetition of a replay loads all keys. The last one drops all damaged keys, and not only a needed one.</summary>
     private const int RepetitionsMax = 8;
