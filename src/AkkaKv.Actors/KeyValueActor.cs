@@ -362,6 +362,9 @@ internal sealed class KeyValueActor : ReplicationShell
                 var self = Self;
                 e.Values.Load(isForLog: true, () => self.Tell(new ReplicaCallback(static replica => replica.OnValuesLoaded()), self));
                 break;
+            case StoreEffect.RunOnReader e:
+                e.Start();
+                break;
             case StoreEffect.ExecuteLargeWork e:
                 Execute(e).PipeTo(
                     Self,

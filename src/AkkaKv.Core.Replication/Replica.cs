@@ -121,7 +121,7 @@ internal sealed class Replica : IReplicaView, IStateMachine
     }
 
     /// <summary>True while committed entries wait because of <see cref="MustWaitForDisk"/>.</summary>
-    public bool WaitsForDisk => _applier.Gate.WaitsForDisk;
+    public bool WaitsForDisk => _applier.Wait == ApplyWait.DiskSpace;
 
     /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
     public bool WantsCheckpoint => _applier.Gate.Residency.WantsCheckpoint;

@@ -13,4 +13,10 @@ internal static class StoreEffect
 
     /// <summary>Call <see cref="LoadedValues.Load"/>, and then <see cref="Replica.OnValuesLoaded"/>.</summary>
     public sealed record LoadValues(LoadedValues Values) : Effect;
+
+    /// <summary>Starts work that may wait for the disk on a reader thread. There is no result: its owner polls it.</summary>
+    public sealed record RunOnReader(IValueReaders Readers, Action Work) : Effect
+    {
+        public void Start() => Readers.Start(Work, isForLog: false);
+    }
 }

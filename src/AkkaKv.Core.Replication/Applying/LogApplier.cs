@@ -15,6 +15,11 @@ internal sealed class LogApplier(
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
     private bool _isResting;
 
+    private ApplyVerdict _verdict;
+
+    /// <summary>The time of the first verdict that has made the next entry wait; null if it has not waited.</summary>
+    private Instant? _waitingSince;
+
     public ApplyGate Gate { get; } = new(settings, rules, clock);
 
     public KeyValueState State { get; private set; } = Configure(state, settings, values);
@@ -41,7 +46,13 @@ internal sealed class LogApplier(
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
     /// <summary>The end of a wait for memory, disk space or values, during which nothing is applied; null if there is none.</summary>
-    public Instant? PausedUntil => Gate.ClosedUntil ?? _loader.WaitsUntil;
+    public Instant? PausedUntil => _verdict.Until;
+
+    /// <summary>Why the next committed entry was not applied at the last attempt.</summary>
+    public ApplyWait Wait => _verdict.Wait;
+
+    /// <summary>How long the next committed entry has waited, for any reasons.</summary>
+    public TimeSpan WaitTime => _verdict.Waits && _waitingSince is { } since ? clock.Now - since : TimeSpan.Zero;
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(follower.Log, Applied);
 
@@ -69,8 +80,17 @@ internal sealed class LogApplier(
     /// <returns>Whether a batch was applied.</returns>
     public bool TryApply(LogIndex commit, Action onApplied)
     {
-        Gate.Open();
-        if (commit <= Applied || IsBusy || (_loader.WaitsUntil is { } until && clock.Now < until) || !Gate.TryPass(State)) return false;
+        if (commit <= Applied)
+        {
+            (_verdict, _waitingSince) = (default, null);
+            return false;
+        }
+
+        var missingUntil = _loader.WaitsUntil is { } until && clock.Now < until ? until : (Instant?)null;
+
+        // The gate may use the state only while no other thread does.
+        if (Decide(new ApplyConditions { IsExecuting = IsBusy, ValuesMissingUntil = missingUntil }).Waits) return false;
+        if (Decide(Gate.Measure(State)).Waits) return false;
 
         settings.Heap.CollectGarbage();
         var bytes = 0L;
@@ -119,7 +139,11 @@ internal sealed class LogApplier(
         return hasMore;
     }
 
-    public void OnValuesLoaded() => _loader.OnLoaded();
+    public void OnValuesLoaded()
+    {
+        _loader.OnLoaded();
+        _verdict = _verdict with { Until = null };
+    }
 
     public void OnFlushed()
     {
@@ -146,12 +170,19 @@ internal sealed class LogApplier(
     /// <summary>Returns false if the entry must wait, or has been handed to another thread.</summary>
     private bool TryApply(Entry entry)
     {
-        if (Gate.Residency.MustWait(State)) return false;
         var isLarge = State.IsLarge(entry, out var isUpload);
-        if (_isResting && (isLarge || State.HasColdValues)) return false;
-        var needed = _loader.Prepare(entry, State);
-        if (needed == EntryValues.Loading) return false;
-        if (isLarge || needed == EntryValues.Unknown)
+        var isMaintenanceDue = Gate.Residency.MustWait(State) || (_isResting && (isLarge || State.HasColdValues));
+        EntryValues? needed = isMaintenanceDue ? null : _loader.Prepare(entry, State);
+        var verdict = Decide(new ApplyConditions
+        {
+            IsMaintenanceDue = isMaintenanceDue,
+            ValuesMissingUntil = needed == EntryValues.Loading ? _loader.WaitsUntil : null,
+            MayBlock = isLarge || needed == EntryValues.Unknown,
+        });
+        if (verdict.Waits) return false;
+
+        _waitingSince = null;
+        if (verdict.IsOffThread)
         {
             BeginLarge(new LargeEntry(State, entry, forwarder) { IsUpload = isUpload }, isBrief: !isLarge);
             return false;
@@ -160,6 +191,16 @@ internal sealed class LogApplier(
         State.Apply(entry, forwarder);
         _loader.EndEntry(State);
         return true;
+    }
+
+    private ApplyVerdict Decide(in ApplyConditions conditions)
+    {
+        // Reading the clock is a noticeable part of applying a short entry.
+        if (conditions == default) return _verdict = default;
+        var now = clock.Now;
+        _verdict = ApplyVerdict.Of(conditions, now);
+        if (_verdict.Waits) _waitingSince ??= now;
+        return _verdict;
     }
 
     private void EndDerivation(LargeDerivationStep step, ColdValueException? failure)

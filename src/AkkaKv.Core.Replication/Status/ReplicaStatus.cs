@@ -72,6 +72,12 @@ public sealed record ReplicaStatus
     /// <summary>What keeps this server from applying entries; null if nothing does. Only the host can observe it.</summary>
     internal Blockage? Blockage { get; init; }
 
+    /// <summary>Why the next committed entry is not applied yet.</summary>
+    internal ApplyWait ApplyWait { get; init; }
+
+    /// <summary>How long that entry has waited.</summary>
+    internal TimeSpan ApplyWaitTime { get; init; }
+
     /// <summary>The level of free space on this server's disk.</summary>
     public required DiskRoom Room { get; init; }
 

@@ -84,6 +84,8 @@ internal sealed class StatusPublisher(
             EmptyPeers = follower.Election.Empty,
             LeadingPeers = follower.Election.Leading,
             OperatorReason = guard.Reason,
+            ApplyWait = applier.Wait,
+            ApplyWaitTime = applier.WaitTime,
             Room = disk.Room,
             DiskWait = disk.Wait,
             IsLeaderStandby = isLeaderActive && leader.IsStandby,

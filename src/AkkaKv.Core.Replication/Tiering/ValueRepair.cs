@@ -15,7 +15,7 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
     public const int BatchBytesMax = 4 * 1024 * 1024;
 
     private readonly ValueResponder _responder = new(ready);
-    private readonly ValueRereader _rereader = new();
+    private readonly ValueRereader _rereader = new(ready);
     private readonly Dictionary<long, ColdItem> _byId = [];
 
     /// <summary>The damaged values in the order in which they are asked for, with the number of their requests so far.</summary>

@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>Reads damaged values again on a reader thread, and repairs those whose bytes have become readable (rule R38).</summary>
-internal sealed class ValueRereader
+internal sealed class ValueRereader(Ready ready)
 {
     /// <summary>The pause after a batch of which nothing was readable. A failing disk is slow, and has other work.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -17,7 +17,9 @@ internal sealed class ValueRereader
     {
         if (_results is not [] || now < _readsAt || batch is not [{ Address.File.Store: var store }, ..]) return;
         _results = null;
-        store.Readers.Start(() => _results = batch.ConvertAll(item => (item, store.TryReadAgain(item))), isForLog: false);
+        ready.Effects.Add(new StoreEffect.RunOnReader(store.Readers, Read));
+
+        void Read() => _results = batch.ConvertAll(item => (item, store.TryReadAgain(item)));
     }
 
     /// <summary>Called between entries.</summary>

@@ -66,8 +66,8 @@ internal sealed class ValueResponder(Ready ready)
         _answers = null;
 
         // A server without cold values may have no readers, and only copies memory.
-        if (state.Residency is { } residency) residency.Values.Readers.Start(() => Encode(batch, epoch), isForLog: false);
-        else Encode(batch, epoch);
+        if (state.Residency?.Values.Readers is not { } readers) Encode(batch, epoch);
+        else ready.Effects.Add(new StoreEffect.RunOnReader(readers, () => Encode(batch, epoch)));
     }
 
     private void Encode(List<(ReplicaId To, long Id, Item Item)> batch, Epoch epoch)

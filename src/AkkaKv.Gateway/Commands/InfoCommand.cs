@@ -273,6 +273,8 @@ internal static class InfoCommand
             Field(text, string.Create(CultureInfo.InvariantCulture, $"member{member.Id}_role"), status.RoleOf(member.Ordinal).ToName());
         Field(text, "epoch", status.Epoch.ToString());
         Field(text, "commit_index", status.Commit.Value);
+        Field(text, "apply_wait", ServerFacts.NameOf(status.ApplyWait));
+        Field(text, "apply_wait_ms", (long)status.ApplyWaitTime.TotalMilliseconds);
         Field(text, "last_log_index", status.Last.Index.Value);
         Field(text, "snapshot_index", status.Snapshot.Value);
         foreach (var server in servers)

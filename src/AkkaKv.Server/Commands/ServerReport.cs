@@ -11,6 +11,8 @@ namespace AkkaKv.Server.Commands;
 /// <summary>One server's reply to INFO, or the reason why it could not be queried.</summary>
 internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<string, string> Fields, string? Problem)
 {
+    private const int LongApplyWaitMilliseconds = 2000;
+
     public bool IsReady => Text("ready") == "1";
 
     /// <summary>The server is ready, and has applied all that its store had committed when it started.</summary>
@@ -66,6 +68,10 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         KnowsShard = IsCurrent || State == ServerState.Stopped,
         Members = [.. Members.Select(static member => member.ShortName)],
     };
+
+    /// <summary>What has kept the server from applying its next entry for longer than it does under load; otherwise null.</summary>
+    public string? LongApplyWait => Number("apply_wait_ms") < LongApplyWaitMilliseconds ? null
+        : $"{Server} has applied no write for {Number("apply_wait_ms") / 1000} s. {Explain(Text("apply_wait"))}";
 
     /// <summary>Why the server will not serve until an operator acts; null if it needs no operator.</summary>
     public string? OperatorReason => Fields.GetValueOrDefault("not_ready_reason");
@@ -166,4 +172,15 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 
     private static long Parse(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    private static string Explain(string applyWait) => ServerFacts.Parse<ApplyWait>(applyWait) switch
+    {
+        ApplyWait.Executing => "It is executing a large command.",
+        ApplyWait.DiskSpace => "It waits for the disk space that its next checkpoint needs.",
+        ApplyWait.Snapshot => "It waits for its snapshot, which keeps too many old versions in memory.",
+        ApplyWait.Clients => "It waits for evicted clients to release their memory.",
+        ApplyWait.Checkpoint => "It waits for a checkpoint to write values, so that they can leave memory.",
+        ApplyWait.Values => "It waits for its disk to return a value.",
+        _ => $"It reports the reason '{applyWait}'.",
+    };
 }

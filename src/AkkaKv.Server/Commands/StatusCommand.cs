@@ -49,6 +49,7 @@ internal static class StatusCommand
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
             .Concat(cluster.Servers.Where(report => report.OperatorReason is not null && !condition.IsPermanent)
                 .Select(static report => $"{report.Server} is not ready: {report.OperatorReason}\n"))
+            .Concat(cluster.Servers.Select(static report => report.LongApplyWait).OfType<string>().Select(static wait => $"{wait}\n"))
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
             .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader)

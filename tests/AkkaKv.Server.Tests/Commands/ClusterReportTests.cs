@@ -88,6 +88,19 @@ public sealed class ClusterReportTests
         Assert.Equal(condition, ServerFacts.NameOf(cluster.Condition.Kind));
     }
 
+    [Theory]
+    [InlineData("disk_space", 1999, null)]
+    [InlineData("disk_space", 7500, "a:1 has applied no write for 7 s. It waits for the disk space that its next checkpoint needs.")]
+    [InlineData("newer", 2000, "a:1 has applied no write for 2 s. It reports the reason 'newer'.")]
+    public async Task Status_says_why_a_server_applies_no_write(string wait, int milliseconds, string? expected)
+    {
+        SetReplies("a", Info(1) + $"apply_wait:{wait}\napply_wait_ms:{milliseconds}");
+
+        var lines = StatusCommand.Format(await CollectAsync("a")).Split('\n');
+
+        Assert.Equal(expected, Array.Find(lines, static line => line.Contains("has applied no write", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Status_and_doctor_name_a_server_whose_snapshot_did_not_read_back()
     {

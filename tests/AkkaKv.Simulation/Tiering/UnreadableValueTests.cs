@@ -121,7 +121,8 @@ public sealed class UnreadableValueTests : IValueReaders
     [Fact]
     public void A_single_server_waits_for_a_missing_file_only_once_and_repairs_its_values_when_it_returns()
     {
-        var rereader = new ValueRereader();
+        var ready = new Ready();
+        var rereader = new ValueRereader(ready);
         FailFor(300, SimulatedFileSystem.NoEntry);
         ReplaceFile();
         _onSleep = static () => Assert.Fail("a read waits again");
@@ -129,6 +130,8 @@ public sealed class UnreadableValueTests : IValueReaders
         for (; Find("key") is ColdItem stub && _now.TotalSeconds < 310; _now += TimeSpan.FromSeconds(1))
         {
             rereader.Offer([stub], default(Instant) + _now);
+            foreach (var run in ready.Effects.Cast<StoreEffect.RunOnReader>()) run.Start();
+            ready.Clear();
             _background.ForEach(static work => work());
             _background.Clear();
             rereader.Step(_state.Residency, default(Instant) + _now);
@@ -213,7 +216,7 @@ public sealed class UnreadableValueTests : IValueReaders
 
         responder.Step(_state, default);
         responder.Step(_state, default);
-        Assert.Single(_background)();
+        Assert.IsType<StoreEffect.RunOnReader>(Assert.Single(ready.Effects)).Work();
         responder.Step(_state, default);
 
         Assert.Equal(1 + (ValueRepair.BatchBytesMax / stub.MemoryBytes), ready.Send.Count);
@@ -232,10 +235,9 @@ public sealed class UnreadableValueTests : IValueReaders
         Assert.Throws<ColdValueException>(() => _state.Apply(_store.LastEntry, _store));
 
         responder.OnRequest(default, new(default, 1, LogIndex.Zero, _store.LastEntry.Index, 0, key, Find("other").Version));
-        _background.Clear();
         responder.Step(_state, default);
 
-        Assert.Empty(_background);
+        Assert.Empty(ready.Effects);
     }
 
     [Fact]

@@ -76,6 +76,9 @@ internal sealed partial class SimulatedServer
             case StoreEffect.ExecuteLargeWork large:
                 ExecuteLargeWork(large.Work, large.IsBrief, replica);
                 break;
+            case StoreEffect.RunOnReader run:
+                run.Start();
+                break;
             case StoreEffect.LoadValues load:
                 load.Values.Load(isForLog: true, () => PostToReplica(replica.OnValuesLoaded));
                 break;
