@@ -59,8 +59,8 @@ internal sealed class PinnedTransaction : IPinnedRead
         : ReadSet.NamesItsKeys(operation) ? Math.Max(1, operation.Keys.LastIn(arguments) - operation.Keys.FirstIn(arguments) + 1)
         : null;
 
-    /// <summary>Executes the commands within the limits of one read. Returns false, with an error as the reply, beyond them.</summary>
-    public bool TryRead(ReplyWriter reply, in ReadEnvironment environment, IInterleavedCommands? others = null)
+    /// <summary>Executes the commands within the limits of one read. Beyond them, the reply is an error.</summary>
+    public ExceededLimit Read(ReplyWriter reply, in ReadEnvironment environment, IInterleavedCommands? others = null)
     {
         var inputs = environment with { Now = _now, Reader = _slowRead };
         var begin = reply.Length;
@@ -83,7 +83,7 @@ internal sealed class PinnedTransaction : IPinnedRead
         }
 
         others?.RunAfter(_readSets.Count);
-        return x.Budget.TryEndRead(begin);
+        return x.Budget.CompleteRead(begin);
     }
 
     public void Dispose()

@@ -205,8 +205,8 @@ internal abstract class Operation : CommandSpec
         return WorkOfRead(x);
     }
 
-    /// <summary>Executes a read over pinned items. Returns false if it exceeds a limit; the reply is then an error that names it.</summary>
-    public bool TryReadPinned(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
+    /// <summary>Executes a read over pinned items. If it exceeds a limit, the reply is an error that names it.</summary>
+    public ExceededLimit ReadPinned(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
     {
         var begin = reply.Length;
         var inputs = environment with { Reader = readSet.Reader };
@@ -220,7 +220,7 @@ internal abstract class Operation : CommandSpec
             // The budget replaces the reply by an error.
         }
 
-        return x.Budget.TryEndRead(begin);
+        return x.Budget.CompleteRead(begin);
     }
 
     private static long WorkOfRead(in Execution x) =>

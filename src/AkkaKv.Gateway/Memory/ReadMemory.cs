@@ -36,6 +36,9 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     /// <summary>The allowance for which the next attempt waits, if the previous one could tell; otherwise 0.</summary>
     public long NeededBytes { get; set; }
 
+    /// <summary>True if the last allowance was not the highest.</summary>
+    public bool MayRaise => _allowedBytes < AllowanceBytesMax;
+
     private GatewaySettings Settings => context.Settings;
 
     /// <summary>The highest allowance. The reply of a large read may always be as long as that of an ordinary one.</summary>
@@ -108,14 +111,8 @@ internal sealed class ReadMemory(CommandContext context, RequestCursor requests,
     /// <summary>Takes the allowance for a read of the change stream, which includes its reply.</summary>
     public long AllowForChanges() => Math.Max(AllowanceBytesMin, context.Reservation.Extend(InputBytes + ChangesBytes) - InputBytes);
 
-    /// <summary>After an attempt has failed with an error: returns true if a higher allowance may help, which the next one needs.</summary>
-    public bool TryRaise()
-    {
-        if (_allowedBytes >= AllowanceBytesMax || !LargeCommandBudget.MemoryErrorReply.AsSpan().SequenceEqual(context.Reply))
-            return false;
-        _exceededBytes = _allowedBytes;
-        return true;
-    }
+    /// <summary>Makes the next attempt wait for a higher allowance than one that was too small.</summary>
+    public void RaiseBeyond(long exceededBytes) => _exceededBytes = exceededBytes;
 
     public void EndCommand()
     {

@@ -346,7 +346,7 @@ internal sealed class CommandProcessor : IDisposable
 
         // A client that keeps waiting for changes may read an older end of the change log, because later changes wake it.
         if (route.Kind == RouteKind.ChangeLogRead && !Client.Blocking.MayRetry && !_reads.TryResolve())
-            return Follow(ReadOutcome.NeedsReplica, isTimed: false);
+            return Follow(new ReadAttempt(ReadNeed.Replica), isTimed: false);
         _route = route;
         if (!_reads.TryAdmit())
             return Waits.Suspend(AfterPermit);
@@ -376,31 +376,25 @@ internal sealed class CommandProcessor : IDisposable
     };
 
     /// <summary>Runs a local command or a read on the calling thread.</summary>
-    private ReadOutcome Run(Route route, CommandSpec command, RequestArguments arguments)
+    private ReadAttempt Run(Route route, CommandSpec command, RequestArguments arguments)
     {
         Invariant.Holds(_writes.IsEmpty); // A read must see the client's earlier writes.
         if (route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait))
             return _reads.Read(route);
         Meter.EndReservation(); // What a local command makes of its request, such as a message, is charged by itself.
         ((LocalCommand)command).Run(_context, arguments);
-        return ReadOutcome.Done;
+        return ReadAttempt.Done;
     }
 
     private void RunOnThreadPool()
     {
-        if (Run(_route, Requests.Command!, Requests.Arguments) == ReadOutcome.Done)
+        if (Run(_route, Requests.Command!, Requests.Arguments).IsDone)
             _current.CompleteRead(isTimed: true);
         else
             Waits.Next = AfterUnfinishedRead;
     }
 
-    private ProcessorStep AfterUnfinishedRead()
-    {
-        // The read may wait long for its permit, or for memory that other such reads hold.
-        if (_reads is { Outcome: ReadOutcome.Escalate or ReadOutcome.Restart, HasFailedAttempt: true })
-            Meter.EndReservation();
-        return Follow(_reads.Outcome, isTimed: true);
-    }
+    private ProcessorStep AfterUnfinishedRead() => Follow(_reads.Attempt, isTimed: true);
 
     private ProcessorStep Block(Operation operation, RequestArguments arguments)
     {
@@ -415,7 +409,7 @@ internal sealed class CommandProcessor : IDisposable
             if (Replies.Length > 0)
                 return ProcessorStep.Send; // A client that does not read its replies must not hold up a wait queue.
             if (((IBlockingCommand)operation).HasRelativeIds(arguments) && !_reads.TryResolve())
-                return Follow(ReadOutcome.NeedsReplica, isTimed: false);
+                return Follow(new ReadAttempt(ReadNeed.Replica), isTimed: false);
             if (!Client.Memory.TryKeep(BlockingState.BytesOf(arguments.Count, Requests.Bytes)))
                 return _current.Fail(_clientMemory.Error);
             blocking.Block(operation, Requests.Arguments, Client.Database);
@@ -458,17 +452,31 @@ internal sealed class CommandProcessor : IDisposable
         return Dispatch(Requests.Command!, Requests.Arguments);
     }
 
+    /// <summary>Completes a read, or acquires what it needs and starts it over.</summary>
     /// <param name="isTimed">True if the read has left the loop's thread, so that its latency is worth measuring on its own.</param>
-    private ProcessorStep Follow(ReadOutcome outcome, bool isTimed) => outcome switch
+    private ProcessorStep Follow(ReadAttempt attempt, bool isTimed)
     {
-        ReadOutcome.Done => _current.CompleteRead(isTimed),
-        ReadOutcome.Escalate => Reroute(RoutingFlags.Escalated),
-        ReadOutcome.NeedsReplica when _reads.IsKeyRead || _reads.TryAdmit() =>
-            Waits.ReadOnReplica(_afterReplicaRead ??= AfterReplicaRead, _reads.Scope, _reads.OnReplica),
-        ReadOutcome.NeedsReplica => Waits.Suspend(AfterPermit),
-        ReadOutcome.MustWait => DelayRead(_reads.WaitReason),
-        _ => ProcessorStep.Continue,
-    };
+        switch (attempt.Need)
+        {
+            case ReadNeed.Nothing:
+                return _current.CompleteRead(isTimed);
+            case ReadNeed.Replica when _reads.IsKeyRead || _reads.TryAdmit():
+                return Waits.ReadOnReplica(_afterReplicaRead ??= AfterReplicaRead, _reads.Scope, _reads.OnReplica);
+            case ReadNeed.Replica:
+                return Waits.Suspend(AfterPermit);
+            case ReadNeed.NextTier:
+                return Reroute(RoutingFlags.Escalated);
+            case ReadNeed.LargeLimits or ReadNeed.DeferredValues or ReadNeed.Allowance:
+                // The read may wait long for its permit, or for memory that other such reads hold.
+                Meter.EndReservation();
+                _reads.RaiseLimits(attempt);
+                return attempt.Need == ReadNeed.Allowance ? ProcessorStep.Continue : Reroute(RoutingFlags.Escalated);
+            case ReadNeed.Wait:
+                return DelayRead(attempt.Reason);
+            default:
+                return ProcessorStep.Continue;
+        }
+    }
 
     private ProcessorStep Follow(WriteOutcome outcome, bool isRejected = false)
     {
@@ -514,7 +522,7 @@ internal sealed class CommandProcessor : IDisposable
     }
 
     private ProcessorStep AfterReplicaRead() =>
-        Call.Status == ReplyStatus.Committed ? Follow(_reads.Outcome, isTimed: true) : _current.FailRead(Call.Status);
+        Call.Status == ReplyStatus.Committed ? Follow(_reads.Attempt, isTimed: true) : _current.FailRead(Call.Status);
 
     private ProcessorStep AfterSubmission()
     {

@@ -15,24 +15,6 @@ using AkkaKv.Gateway.Transactions;
 
 namespace AkkaKv.Gateway.Sessions;
 
-/// <summary>The result of one attempt to read. Only <see cref="Done"/> leaves a reply.</summary>
-internal enum ReadOutcome : byte
-{
-    Done,
-
-    /// <summary>The lease does not cover the read, so the replica must run <see cref="ReadExecutor.OnReplica"/>.</summary>
-    NeedsReplica,
-
-    /// <summary>The read has exceeded its budget, and must be routed to the next <see cref="ExecutionTier"/>.</summary>
-    Escalate,
-
-    /// <summary>The read has recorded its progress in its arguments, or has learned how much memory it needs, and must run again.</summary>
-    Restart,
-
-    /// <summary>The read must wait for its <see cref="ReadExecutor.WaitReason"/>, and start over.</summary>
-    MustWait,
-}
-
 /// <summary>
 /// Executes the current command as a linearizable read outside the log: under the lease, or on the replica's thread. A read that is too
 /// slow for either pins its items, and continues on the thread pool. Used by the thread that owns the <see cref="CommandProcessor"/>.
@@ -56,16 +38,13 @@ internal sealed class ReadExecutor(
     /// <summary>The items of a read that continues on the thread pool.</summary>
     private IPinnedRead? _pinned;
 
-    /// <summary>Repeats the read that returned <see cref="ReadOutcome.NeedsReplica"/>. Runs on the replica's thread.</summary>
+    /// <summary>Repeats the read that needs the <see cref="ReadNeed.Replica"/>. Runs on the replica's thread.</summary>
     public Action<KeyValueState> OnReplica => field ??= ReadOnReplica;
 
     public ColdRead Cold => field ??= new ColdRead(context, _memory);
 
     /// <summary>The result of the most recent attempt.</summary>
-    public ReadOutcome Outcome { get; private set; }
-
-    /// <summary>Why the read waits, after <see cref="ReadOutcome.MustWait"/>.</summary>
-    public WaitReason WaitReason { get; private set; }
+    public ReadAttempt Attempt { get; private set; }
 
     /// <summary>The numbers of keys that the current command looked up and found.</summary>
     public (int LookedUp, int Found) Keys { get; private set; }
@@ -75,9 +54,6 @@ internal sealed class ReadExecutor(
 
     /// <summary>True once the current command has exceeded the ordinary budget on the thread pool or on the replica's thread.</summary>
     public bool IsLarge { get; private set; }
-
-    /// <summary>True if the most recent attempt has exceeded its limits, so that its allowance is of no further use.</summary>
-    public bool HasFailedAttempt { get; private set; }
 
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
@@ -119,43 +95,39 @@ internal sealed class ReadExecutor(
     };
 
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
-    public ReadOutcome Read(Route route)
+    public ReadAttempt Read(Route route)
     {
         _kind = route.Kind;
         _isInline = route.Tier == ExecutionTier.Inline;
-        HasFailedAttempt = false;
         if (_pinned is null)
-            Outcome = ReadUnderLease();
-        if (Outcome != ReadOutcome.Done)
+            Attempt = ReadUnderLease();
+        if (!Attempt.IsDone)
             context.DiscardReply();
         if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld && !IsLarge))
-        {
             HoldReply(isOnReplica: false);
-            return Outcome;
-        }
+        else
+            ReadPinned(pinned);
+        return Attempt;
+    }
 
-        _pinned = null;
-        var environment = _memory.Allow(Environment, IsLarge);
-        var database = context.Client.Database;
-        using (pinned)
+    /// <summary>
+    /// Gives the next attempt the limits that the last one has lacked. That one has pinned nothing, so the read keeps no old values while
+    /// it waits for the permit of large reads and for memory.
+    /// </summary>
+    public void RaiseLimits(in ReadAttempt attempt)
+    {
+        if (attempt.Need == ReadNeed.Allowance)
         {
-            var isWithinLimits = TryReadPinned(pinned, environment);
-            if (WaitsForValues())
-                return Outcome;
-            if (isWithinLimits || (!_memory.TryRaise() && IsLarge))
-            {
-                Outcome = ReadOutcome.Done;
-                if (!HoldReply(isOnReplica: false))
-                    context.Client.Database = database; // The transaction may have had a SELECT.
-                return Outcome;
-            }
+            _memory.NeededBytes = attempt.Bytes;
+            return;
         }
 
-        // The read starts over once it has the permit for large reads and more memory, so that it pins no old values while it waits.
-        IsLarge = HasFailedAttempt = true;
+        IsLarge = true;
         _permit.Release();
-        Escalate(null);
-        return Outcome;
+        if (attempt.Need == ReadNeed.DeferredValues)
+            Cold.Defer();
+        if (attempt.Bytes > 0)
+            _memory.RaiseBeyond(attempt.Bytes);
     }
 
     /// <inheritdoc cref="ReadMemory.ReserveForWatch"/>
@@ -179,7 +151,7 @@ internal sealed class ReadExecutor(
         if (IsResolved)
             return true;
         _kind = RouteKind.Blocking;
-        IsResolved = TryReadStore() && Outcome != ReadOutcome.MustWait;
+        IsResolved = TryReadStore() && Attempt.Need != ReadNeed.Wait;
         return IsResolved;
     }
 
@@ -237,14 +209,39 @@ internal sealed class ReadExecutor(
 
     public void Dispose() => EndCommand();
 
-    private bool TryReadPinned(IPinnedRead pinned, in ReadEnvironment environment)
+    /// <summary>Runs the slow part of a read on the thread pool.</summary>
+    private void ReadPinned(IPinnedRead pinned)
+    {
+        _pinned = null;
+        var environment = _memory.Allow(Environment, IsLarge);
+        var database = context.Client.Database;
+        using (pinned)
+        {
+            var exceeded = RunPinned(pinned, environment);
+            if (NeedsValues())
+                return;
+            var exceededBytes = exceeded == ExceededLimit.Memory && _memory.MayRaise ? environment.MemoryBytesMax : 0;
+            if (exceeded != ExceededLimit.None && (exceededBytes > 0 || !IsLarge))
+            {
+                Discard(new ReadAttempt(ReadNeed.LargeLimits, exceededBytes));
+                return;
+            }
+
+            // A large read that has exceeded the highest limits replies with their error.
+            Attempt = ReadAttempt.Done;
+            if (!HoldReply(isOnReplica: false))
+                context.Client.Database = database; // The transaction may have had a SELECT.
+        }
+    }
+
+    private ExceededLimit RunPinned(IPinnedRead pinned, in ReadEnvironment environment)
     {
         var database = context.Client.Database;
         try
         {
             return pinned is PinnedTransaction transaction
-                ? PinnedReply.TryWrite(context, transaction, environment)
-                : Operation.TryReadPinned(requests.Arguments, (ReadSet)pinned, context.Replies, environment);
+                ? PinnedReply.Write(context, transaction, environment)
+                : Operation.ReadPinned(requests.Arguments, (ReadSet)pinned, context.Replies, environment);
         }
         catch (ColdValueException failure)
         {
@@ -253,27 +250,21 @@ internal sealed class ReadExecutor(
             context.Replies.LengthMax = long.MaxValue;
             context.AbandonReply();
             context.Replies.Error(failure.Error);
-            return true;
+            return ExceededLimit.None;
         }
     }
 
     /// <summary>Returns true, and discards the attempt, if it has lacked a cold value.</summary>
-    private bool WaitsForValues()
+    private bool NeedsValues()
     {
         if (!Cold.IsIncomplete)
             return false;
         context.DiscardReply();
         Unpin();
         if (Cold.Bytes <= clientMemory.ReservableBytes / 2 || !CanLoadByItself)
-        {
             WaitFor(WaitReason.Values);
-            return true;
-        }
-
-        Cold.Defer();
-        IsLarge = HasFailedAttempt = true;
-        _permit.Release();
-        Escalate(null);
+        else
+            Discard(new ReadAttempt(ReadNeed.DeferredValues));
         return true;
     }
 
@@ -282,13 +273,13 @@ internal sealed class ReadExecutor(
         _isInline = false;
         ReadStore(state);
         HoldReply(isOnReplica: true);
-        IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.MustWait;
+        IsResolved |= _kind == RouteKind.Blocking && Attempt.Need != ReadNeed.Wait;
     }
 
     /// <summary>Returns false, and drops the reply, if there is no memory for it now. A read can simply be repeated.</summary>
     private bool HoldReply(bool isOnReplica)
     {
-        if (Outcome != ReadOutcome.Done || context.ReplyBytes <= ClientMemory.ShortBytesMax)
+        if (!Attempt.IsDone || context.ReplyBytes <= ClientMemory.ShortBytesMax)
             return true;
         var outcome = _memory.ReserveForReply(isOnReplica);
         if (outcome != ReserveOutcome.Granted)
@@ -300,22 +291,24 @@ internal sealed class ReadExecutor(
         return outcome == ReserveOutcome.Granted;
     }
 
-    private ReadOutcome ReadUnderLease()
+    private ReadAttempt ReadUnderLease()
     {
         switch (_kind)
         {
             case RouteKind.Watch:
-                return TransactionCommands.TryWatch(context, requests.Arguments, null) ? ReadOutcome.Done : ReadOutcome.NeedsReplica;
+                return TransactionCommands.TryWatch(context, requests.Arguments, null) ? ReadAttempt.Done : new(ReadNeed.Replica);
             case RouteKind.Exec:
-                Outcome = ReadOutcome.Done;
-                return OutcomeIf(TryReadStore() || (Outcome == ReadOutcome.Escalate && _pinned is null));
+                Attempt = ReadAttempt.Done;
+                return AttemptIf(
+                    TryReadStore()
+            || (_pinned is null && Attempt.Need is ReadNeed.NextTier or ReadNeed.LargeLimits or ReadNeed.DeferredValues));
         }
 
         var operation = Operation;
         if (operation.CheckAt(Features.Current, requests.Arguments) is { } error)
         {
             context.Replies.Error(error);
-            return ReadOutcome.Done;
+            return ReadAttempt.Done;
         }
 
         if (_kind == RouteKind.ChangeLogRead)
@@ -323,7 +316,7 @@ internal sealed class ReadExecutor(
         if (queries.FindCollectedParts() is { } parts)
         {
             Escalate(parts);
-            return Outcome;
+            return Attempt;
         }
 
         // Each shard reads linearizably, so this server need not.
@@ -331,16 +324,16 @@ internal sealed class ReadExecutor(
             return WaitFor(WaitReason.Shards);
 
         // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
-        return OutcomeIf(IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore());
+        return AttemptIf(IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore());
     }
 
-    /// <summary>Returns the outcome of an attempt under the lease if it is valid. Otherwise it discards what the attempt pinned.</summary>
-    private ReadOutcome OutcomeIf(bool isValid)
+    /// <summary>Returns the result of an attempt under the lease if it is valid. Otherwise it discards what the attempt pinned.</summary>
+    private ReadAttempt AttemptIf(bool isValid)
     {
         if (isValid)
-            return Outcome;
+            return Attempt;
         Unpin();
-        return ReadOutcome.NeedsReplica;
+        return new ReadAttempt(ReadNeed.Replica);
     }
 
     private bool TryReadKey()
@@ -357,7 +350,7 @@ internal sealed class ReadExecutor(
     {
         context.DiscardReply();
         Unpin();
-        Outcome = ReadOutcome.Done;
+        Attempt = ReadAttempt.Done;
         switch (_kind)
         {
             case RouteKind.KeyRead:
@@ -377,7 +370,7 @@ internal sealed class ReadExecutor(
                 break;
         }
 
-        WaitsForValues();
+        NeedsValues();
     }
 
     /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
@@ -405,8 +398,9 @@ internal sealed class ReadExecutor(
         var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, context.ReplyBytes) : context.ReplyBytes > 0;
         if (isWithinBudget && (transaction.LocalCommands is null || !TransactionReply.IsExecuted(context.Reply)))
             return;
-        IsLarge |= !hasInlineBudget;
-        if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
+        if (!hasInlineBudget)
+            Discard(new ReadAttempt(ReadNeed.LargeLimits));
+        else if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
             EscalateOrWait(transaction.Pin(state, environment.Now, Cold.ValuesToPin));
         else
             Escalate(null);
@@ -438,7 +432,7 @@ internal sealed class ReadExecutor(
     private void ReadKey(Item? item)
     {
         context.DiscardReply();
-        Outcome = ReadOutcome.Done;
+        Attempt = ReadAttempt.Done;
         _pinned = null;
         Keys = (1, item is null ? 0 : 1);
         if (!IsServed(context.View.State))
@@ -447,7 +441,7 @@ internal sealed class ReadExecutor(
         var arguments = requests.Arguments;
         if (item is ColdItem cold && !operation.IgnoresValues(arguments))
             item = Cold.Find(cold);
-        if (WaitsForValues())
+        if (NeedsValues())
             return;
         if (ReadSet.CanRunInline(operation, arguments, item))
         {
@@ -484,23 +478,24 @@ internal sealed class ReadExecutor(
         return isDone;
     }
 
-    private ReadOutcome WaitFor(WaitReason reason)
-    {
-        WaitReason = reason;
-        Outcome = ReadOutcome.MustWait;
-        return Outcome;
-    }
+    private ReadAttempt WaitFor(WaitReason reason) => Attempt = ReadAttempt.WaitFor(reason);
 
     private void Escalate(IPinnedRead? pinned)
     {
-        context.AbandonReply();
-        Outcome = ReadOutcome.Escalate;
+        Discard(new ReadAttempt(ReadNeed.NextTier));
         _pinned = pinned;
+    }
+
+    /// <summary>Ends an attempt whose reply may be long, and is of no use.</summary>
+    private void Discard(ReadAttempt attempt)
+    {
+        context.AbandonReply();
+        Attempt = attempt;
     }
 
     private void Resolve(KeyValueState state)
     {
-        Outcome = ReadOutcome.Restart;
+        Attempt = new ReadAttempt(ReadNeed.AnotherPass);
         if (requests.Command is not IBlockingCommand blocking)
             return;
         if (!context.Client.Blocking.IsBlocked)
@@ -513,23 +508,22 @@ internal sealed class ReadExecutor(
     }
 
     /// <summary>Reads a bounded part of the change log from disk.</summary>
-    private ReadOutcome ReadChangeLog()
+    private ReadAttempt ReadChangeLog()
     {
         var availableBytes = clientMemory.ReservableBytes - clientMemory.KeptBytes;
         var replyBytesMax = (int)Math.Min(context.Settings.OrdinaryReplyBytesMax, availableBytes / 2);
         var log = new ChangeLog(context.View.State, recentLog, replyBytesMax, new ReadAllowance(_memory.AllowForChanges()));
         var rest = ((IChangeLogCommand)Operation).ReadLog(requests.Arguments, log, context.Replies);
-        _memory.NeededBytes = log.NeededBytes;
-        HasFailedAttempt = log.NeededBytes > 0;
-        if (HasFailedAttempt)
-            return ReadOutcome.Restart;
+        if (log.NeededBytes > 0)
+            return new ReadAttempt(ReadNeed.Allowance, log.NeededBytes);
+        _memory.NeededBytes = 0;
         requests.Rewritten = rest ?? requests.Rewritten;
         var blocking = context.Client.Blocking;
         if (log.IsAwaitingDisk && !blocking.MayRetry)
             return WaitFor(WaitReason.Disk);
         if (log.IsAwaitingDisk)
             context.Timer.Restart(WaitReason.DiskWhileBlocked, context.Now);
-        return log.IsAtEnd ? ReadOutcome.Done : ReadOutcome.Restart;
+        return log.IsAtEnd ? ReadAttempt.Done : new ReadAttempt(ReadNeed.AnotherPass);
     }
 
     private void Unpin()

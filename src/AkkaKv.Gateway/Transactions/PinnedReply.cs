@@ -18,16 +18,16 @@ internal sealed class PinnedReply(CommandContext context, IReadOnlyList<QueuedCo
     /// </summary>
     public static bool Allows(CommandSpec command) => command == CommandTable.Select || command == CommandTable.Ping;
 
-    /// <inheritdoc cref="PinnedTransaction.TryRead"/>
-    public static bool TryWrite(CommandContext context, PinnedTransaction transaction, in ReadEnvironment environment)
+    /// <inheritdoc cref="PinnedTransaction.Read"/>
+    public static ExceededLimit Write(CommandContext context, PinnedTransaction transaction, in ReadEnvironment environment)
     {
         var client = context.Client;
         var database = context.Client.Database;
         var others = client.Transaction!.LocalCommands is { } locals ? new PinnedReply(context, locals) : null;
-        if (transaction.TryRead(context.Replies, environment, others))
-            return true;
-        client.Database = database;
-        return false;
+        var exceeded = transaction.Read(context.Replies, environment, others);
+        if (exceeded != ExceededLimit.None)
+            client.Database = database;
+        return exceeded;
     }
 
     public void RunAfter(int reads)

@@ -241,7 +241,7 @@ public sealed class LargeOperationTests
         using var readSet = ReadSet.Of(frame.Operation, frame.Arguments, _log.State);
         using var reply = new ReplyWriter();
         var environment = new ReadEnvironment((int)(limits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax)) { LargeLimits = limits };
-        var isDone = frame.Operation.TryReadPinned(frame.Arguments, readSet, reply, environment);
+        var isDone = frame.Operation.ReadPinned(frame.Arguments, readSet, reply, environment) == ExceededLimit.None;
         var bytes = reply.Written.Span;
         Assert.Equal(isDone, bytes[0] != '-');
         return TestLog.Text(bytes[..bytes.IndexOf((byte)'\r')]);

@@ -209,7 +209,7 @@ public sealed class ViewGuardTests
         SetFields();
         using var reply = new ReplyWriter();
 
-        Assert.True(operation.TryReadPinned(arguments, readSet, reply, new ReadEnvironment(int.MaxValue)));
+        Assert.Equal(ExceededLimit.None, operation.ReadPinned(arguments, readSet, reply, new ReadEnvironment(int.MaxValue)));
         Assert.StartsWith("-OOM the read was cancelled: the data changes", TestLog.Text(reply.Written.Span), StringComparison.Ordinal);
         Assert.Equal(0, Used);
     }

@@ -76,7 +76,7 @@ internal sealed partial class SearchStore(TestLog log)
                 if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index)) return Behind;
                 using var reply = new ReplyWriter { IsResp3 = isResp3 };
                 var environment = new ReadEnvironment(int.MaxValue) { Cache = Graphs is null ? null : new LocalSearch(Graphs) };
-                operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, environment);
+                operation.ReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, environment);
                 new ReplyReader().Read(reply.Written.Span, out var value, out _);
                 return value!.ToString();
             }

@@ -35,7 +35,7 @@ public sealed class ShardedIndexTests : IDisposable
         using var transaction = new PinnedTransaction(commands.Written.ToArray(), _store[0].Log.State, now: 0);
         using var reply = new ReplyWriter();
 
-        transaction.TryRead(reply, new ReadEnvironment(int.MaxValue));
+        transaction.Read(reply, new ReadEnvironment(int.MaxValue));
 
         var error = _store[0].Do("FT.SEARCH unknown *");
         Assert.StartsWith("-ERR a script or transaction cannot read an index", error, StringComparison.Ordinal);

@@ -151,7 +151,7 @@ public sealed class SlowQueryTests
         using var reply = new ReplyWriter();
         Write(..Documents);
 
-        Assert.True(transaction.TryRead(reply, new ReadEnvironment(int.MaxValue)));
+        Assert.Equal(ExceededLimit.None, transaction.Read(reply, new ReadEnvironment(int.MaxValue)));
         Assert.Matches($@"^\[-{Ended}.*query, 1, -{Ended}.*query\]$", TestLog.ResultsText(reply.Written.Span));
     }
 

@@ -120,7 +120,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         var query = new HybridQuery(_query.Schema, new Prng((ulong)(index.Value + _queries)));
         var command = Cluster.Mutant.MisreadQuery?.Invoke(query.Command) ?? query.Command;
         using var written = new ReplyWriter();
-        TestCommands.Find(command[0]).TryReadPinned(RandomCommands.ArgumentsOf(command), opened, written, environment);
+        TestCommands.Find(command[0]).ReadPinned(RandomCommands.ArgumentsOf(command), opened, written, environment);
         var reply = Parse(written);
         if (!LacksMemory(reply)) workload.Count(SearchEvent.HybridQuery, query.Check(reply, documents) > 0);
     }
@@ -137,7 +137,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         var misread = version is null ? null : Cluster.Mutant.MisreadGraph?.Invoke(version, opened.Index!.Content![field!]);
         if (misread is not null) SearchMutants.VersionOf(graph!) = misread;
         var command = Cluster.Mutant.MisreadQuery?.Invoke(_query.Command) ?? _query.Command;
-        Search.TryReadPinned(RandomCommands.ArgumentsOf(command), opened, reply, environment);
+        Search.ReadPinned(RandomCommands.ArgumentsOf(command), opened, reply, environment);
         if (misread is not null) SearchMutants.VersionOf(graph!) = version;
         return Parse(reply);
     }
@@ -145,7 +145,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     private static IReadOnlyList<RespValue> Run(PinnedTransaction transaction, in ReadEnvironment environment)
     {
         using var reply = new ReplyWriter();
-        transaction.TryRead(reply, environment);
+        transaction.Read(reply, environment);
         var replies = Parse(reply);
         return replies.Items.Count == 2 ? replies.Items : throw new SafetyViolationException($"a transaction of two queries got {replies}");
     }

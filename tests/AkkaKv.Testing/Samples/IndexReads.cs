@@ -14,7 +14,7 @@ internal static class IndexReads
         using var opened = readSet;
         using var reply = new ReplyWriter { IsResp3 = isResp3 };
         var handover = new CursorHandover();
-        OperationTable.Find(request)!.TryReadPinned(request, opened, reply, new ReadEnvironment(int.MaxValue) { Cursor = handover });
+        OperationTable.Find(request)!.ReadPinned(request, opened, reply, new ReadEnvironment(int.MaxValue) { Cursor = handover });
         handover.Cursor?.Result.Write(reply, ..);
         var status = new ReplyReader().Read(reply.Written.ToArray(), out var value, out _);
         return status == OperationStatus.Done ? value! : throw new InvalidDataException("The reply is incomplete.");

@@ -5,6 +5,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
+/// <summary>The limit that has ended a read outside the log.</summary>
+internal enum ExceededLimit : byte
+{
+    None,
+    Time,
+    Memory,
+}
+
 /// <summary>
 /// The work and memory of a running request, and their limits (rules R18, R27). Work is measured in bytes of values and replies produced.
 /// In the log, all replicas agree on every figure. The budget is a field of its <see cref="Execution"/>, and must not be copied.
@@ -139,9 +147,9 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         return IsExceeded;
     }
 
-    /// <summary>Ends a read outside the log. Returns false if it exceeded a limit; an error that names it replaces the reply.</summary>
+    /// <summary>Ends a read outside the log. If it has exceeded a limit, an error that names it replaces the reply.</summary>
     /// <param name="replyStart">The offset at which the read's reply begins.</param>
-    public readonly bool TryEndRead(int replyStart)
+    public readonly ExceededLimit CompleteRead(int replyStart)
     {
         var isExceeded = EndRead();
         Volatile.ReadBarrier(); // The records of an abandoned read may have been reused.
@@ -149,14 +157,14 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         {
             reply.Truncate(replyStart);
             reply.Error($"OOM the read was cancelled: {reason}. Try again, or read less at once");
-            return true;
+            return ExceededLimit.None;
         }
 
-        if (!isExceeded) return true;
+        if (!isExceeded) return ExceededLimit.None;
         var lacksMemory = _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd);
         reply.Truncate(replyStart);
         reply.Error(lacksMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
-        return false;
+        return lacksMemory ? ExceededLimit.Memory : ExceededLimit.Time;
     }
 
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>

@@ -96,7 +96,7 @@ internal sealed class ChargeBench : IResultSink, IChangeListener
         using var reply = new ReplyWriter();
         using var readSet = ReadSet.Of(operation, RandomCommands.ArgumentsOf(command), State);
         var environment = new ReadEnvironment(int.MaxValue) { LargeLimits = LimitsOf(Limits.CommandMemoryBytesMax) };
-        Assert.True(operation.TryReadPinned(RandomCommands.ArgumentsOf(command), readSet, reply, environment));
+        Assert.Equal(ExceededLimit.None, operation.ReadPinned(RandomCommands.ArgumentsOf(command), readSet, reply, environment));
         return TestLog.Text(reply.Written.Span[(reply.Written.Span.IndexOf((byte)'\n') + 1)..^2]);
     }
 
@@ -204,7 +204,7 @@ internal sealed class ChargeBench : IResultSink, IChangeListener
             readSet.Pin();
             using var reply = new ReplyWriter { IsChunked = true };
             var environment = new ReadEnvironment((int)limits.MemoryBytes, _store!.Log.Timestamp) { LargeLimits = limits };
-            frame.Operation.TryReadPinned(frame.Arguments, readSet, reply, environment);
+            frame.Operation.ReadPinned(frame.Arguments, readSet, reply, environment);
             OnReply(reply.Written.Span, reply.Length);
         };
     }

@@ -235,7 +235,8 @@ public sealed class TieredLimitTests
             var (operation, request) = (TestCommands.FindFor(command.Split(' ')), command.Split(' '));
             using var reply = new ReplyWriter();
             using var readSet = ReadSet.Of(operation, RandomCommands.ArgumentsOf(request), _log.State);
-            return operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, new(1 << 20) { MemoryBytesMax = bytes });
+            return operation.ReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, new(1 << 20) { MemoryBytesMax = bytes })
+                == ExceededLimit.None;
         }
     }
 
