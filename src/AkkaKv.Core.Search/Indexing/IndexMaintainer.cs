@@ -7,13 +7,12 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Decides when the indexes of one replica are updated and built (rule R34): within a budget at the end of each entry, in steps between
-/// entries, and completely before a query in the log. Used by the thread that applies entries, apart from the members that say otherwise.
+/// entries, and completely before a query in the log. The <see cref="BuildQueue"/> orders the builds, <see cref="IndexMemory"/> limits
+/// them, and <see cref="IndexCharges"/> has what all replicas agree on. Used by the thread that applies entries, apart from the members
+/// that say otherwise.
 /// </summary>
 internal class IndexMaintainer : DerivedState
 {
-    /// <summary>However large the heap, a query in the log waits for no more hidden documents than have this many bytes.</summary>
-    private const long HiddenBytesMax = 32 * 1024 * 1024;
-
     /// <summary>The work between two checks of the memory limit. It adds up to 2 MiB to an index.</summary>
     private const long SliceWork = 200_000;
 
@@ -26,10 +25,9 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The most indexes whose state one proposal announces, so that it stays small.</summary>
     private const int AnnouncementsMax = 64;
 
-    /// <summary>A build that has passed this share of the keys is not given up for a saved index.</summary>
-    private const double ReplacedProgressMax = 0.5;
-
     private readonly Databases _databases;
+    private readonly IndexMemory _memory;
+    private readonly BuildQueue _builds;
     private readonly RemovalPacer _removals = new();
     private readonly BacklogPacer _pacer = new();
     private readonly IndexAnnouncer _announcer = new();
@@ -37,46 +35,26 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The indexes that may have a backlog, or are not published.</summary>
     private readonly List<LiveIndex> _changed = [];
 
-    /// <summary>The indexes that were not built when they were last checked.</summary>
-    private readonly List<ListedIndex> _unbuilt = [];
-
-    /// <summary>The indexes that have hidden documents, in the order in which they are purged.</summary>
-    private readonly List<LiveIndex> _hiding = [];
-
-    /// <summary>What <see cref="Room"/> follows from; null if it has been set directly.</summary>
-    private (KeyValueState State, HeapTable Heap, MemoryLimit Limit, HeapLimit Smallest, long Bytes)? _limits;
-
-    /// <summary>
-    /// While an entry's commands run, the <see cref="IndexRoom.All"/> before them. What they delete makes no room yet, because it may be
-    /// kept for a rollback, and until the end of its command in any case.
-    /// </summary>
-    private long _roomAtStart = long.MaxValue;
-
-    /// <summary>The memory of the documents that the entry's commands have moved from the table to a backlog without a copy.</summary>
-    private long _movedBytes;
-
     /// <summary>The name of the index in <see cref="Work"/>, and the number of calls so far.</summary>
     private volatile byte[]? _working;
     private long _slices;
 
-    private IndexUsage _usage;
-    private long _memoryBytes;
-    private long _expectedBytes;
     private bool _isOffThread;
     private bool _mustRecount;
-    private volatile bool _lacksMemory;
     private volatile bool _isClosed;
 
     public IndexMaintainer(Databases databases, KeyHash hash)
     {
         _databases = databases;
         Workspace = new IndexWorkspace(new KeyComparer(hash), databases.Writer.Pool);
+        _memory = new IndexMemory(Workspace, ceiling => _mustRecount |= _announcer.TrySetCeiling(ceiling));
+        _builds = new BuildQueue(this, _memory);
         Catalog = new IndexCatalog(databases, Workspace.Comparer, this);
         Charges = new IndexCharges(databases);
         Readers = new ReaderGuard(databases);
     }
 
-    private delegate void IndexWork(LiveIndex index, ref long work);
+    public delegate void IndexWork(LiveIndex index, ref long work);
 
     public IndexCatalog Catalog { get; }
 
@@ -94,17 +72,13 @@ internal class IndexMaintainer : DerivedState
 
     public IndexRoom Room
     {
-        get;
-        set
-        {
-            field = value;
-            _mustRecount |= _announcer.TrySetCeiling(value.Ceiling);
-        }
-    } = IndexRoom.Unlimited;
+        get => _memory.Room;
+        set => _memory.Room = value;
+    }
 
-    public override long MemoryBytes => Volatile.Read(ref _memoryBytes);
+    public override long MemoryBytes => _memory.MemoryBytes;
 
-    public override long ExpectedBytes => Volatile.Read(ref _expectedBytes);
+    public override long ExpectedBytes => _memory.ExpectedBytes;
 
     public override bool IsBuilt => Catalog.All.All(static listed => listed.Index.IsBuilt);
 
@@ -113,7 +87,7 @@ internal class IndexMaintainer : DerivedState
         get
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
-            return _unbuilt.Count > 0 || HasBacklog;
+            return !_builds.IsEmpty || HasBacklog;
         }
     }
 
@@ -123,8 +97,11 @@ internal class IndexMaintainer : DerivedState
 
     public override bool NeedsLongStep => Reading.IsBlocking;
 
-    /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
-    public bool LacksMemory => _lacksMemory;
+    /// <inheritdoc cref="BuildQueue.LacksMemory"/>
+    public bool LacksMemory => _builds.LacksMemory;
+
+    /// <inheritdoc cref="IndexMemory.WorkingBytes"/>
+    public long WorkingBytes => _memory.WorkingBytes;
 
     /// <summary>True once the state has been replaced. For any thread.</summary>
     public bool IsClosed => _isClosed;
@@ -132,17 +109,14 @@ internal class IndexMaintainer : DerivedState
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
-    /// <summary>The memory of the backlogs and the scratch space.</summary>
-    public long WorkingBytes => _usage.WorkingBytes + Workspace.SpareBytes;
-
     /// <summary>The bytes of further documents that may expire or be evicted now. At least 1 if no work is pending.</summary>
-    public long RemovalRoom => _hiding.Count == 0 && !HasBacklog ? Math.Max(1, FreeBytes) : FreeBytes;
+    public long RemovalRoom => _memory.NextToPurge is null && !HasBacklog ? Math.Max(1, _memory.FreeBytes) : _memory.FreeBytes;
 
     /// <summary>
     /// True if the next entry should wait for the backlog, so that writes are no faster than their indexing. It waits for hidden
     /// documents only if they exceed their room.
     /// </summary>
-    public bool HoldsWrites => (HasBacklog && _pacer.HoldsWrites) || HasTooManyHidden;
+    public bool HoldsWrites => (HasBacklog && _pacer.HoldsWrites) || _memory.HasTooManyHidden;
 
     /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
     public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
@@ -153,9 +127,7 @@ internal class IndexMaintainer : DerivedState
         get
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
-            return _pacer.IsBacklogLong || _usage.HiddenBytes > Pace.InlineTableBytes
-                || _unbuilt.Exists(static one => one.Index.UsesFile)
-                || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
+            return _pacer.IsBacklogLong || _memory.Usage.HiddenBytes > Pace.InlineTableBytes || _builds.IsLongerThan(Pace.InlineTableBytes);
         }
     }
 
@@ -165,24 +137,14 @@ internal class IndexMaintainer : DerivedState
     /// <summary>True if this server has no backlog, and has announced every index that it has discarded.</summary>
     public bool HasSettled => !HasBacklog && !Unannounced.Any(static announcement => announcement.IsLoss);
 
-    private long FreeBytes => Math.Min(Workspace.BytesMax - WorkingBytes, HiddenBytesMax - _usage.HiddenBytes);
-
-    private bool HasTooManyHidden => _usage.HiddenBytes > Math.Min(Workspace.BytesMax, HiddenBytesMax);
-
-    /// <summary>The memory that counts against <see cref="Room"/>: the contents, and any working memory beyond its heap share.</summary>
-    private long ClaimedBytes => _usage.MemoryBytes + Math.Max(0, WorkingBytes - Workspace.BytesMax);
-
-    private bool ExceedsRoom => ClaimedBytes > Room.All || ClaimedBytes - _movedBytes > _roomAtStart;
-
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
     public override long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
 
     public override void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
     {
-        _limits = (state, heap, limit, smallest, _usage.MemoryBytes);
         Readers.CountIn(heap);
-        UpdateRoom();
+        _memory.SetLimits(state, heap, limit, smallest);
 
         // A server that has loaded its state builds indexes before it applies an entry.
         SetDocumentMemory(DocumentMemory.Of(state.Features, state.MemoryLimits));
@@ -205,8 +167,8 @@ internal class IndexMaintainer : DerivedState
 
     public override void Close()
     {
-        _limits?.Heap.Report(HeapShare.Indexing, 0);
-        (_limits, _isClosed) = (null, true);
+        _memory.Close();
+        _isClosed = true;
         Readers.CountIn(new HeapTable());
     }
 
@@ -221,8 +183,8 @@ internal class IndexMaintainer : DerivedState
         if (!Catalog.IsPublished) Refresh();
         Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
-        if (Catalog.All.Count > 0) UpdateRoom();
-        (_roomAtStart, _movedBytes) = (Room.All, 0);
+        if (Catalog.All.Count > 0) _memory.UpdateRoom();
+        _memory.BeginCommands();
     }
 
     public override long TakeCharges() => Charges.TakeCharges(Workspace.Features);
@@ -230,7 +192,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Adds the work that no query of the entry was charged for to the <see cref="Debt"/>. No rollback can undo that.</summary>
     public override void EndCommands(Entry entry)
     {
-        _roomAtStart = long.MaxValue;
+        _memory.EndCommands();
         if (Charges.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
             _databases.StoreTable(IndexDebt.Table, Debt.Add(weight, entry.Index).Content, entry.Index, entry.Timestamp);
     }
@@ -238,24 +200,25 @@ internal class IndexMaintainer : DerivedState
     public override void EndEntry(bool mayBuild)
     {
         Refresh();
-        if (_usage.MemoryBytes == 0 && _changed.Count == 0)
+        if (_memory.Usage.MemoryBytes == 0 && _changed.Count == 0)
         {
             EndWork();
             return;
         }
 
-        UpdateRoom();
+        _memory.UpdateRoom();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Charges.UsedAllowance);
         var spent = ProcessBacklogs(IsPaused ? 0 : work, _isOffThread);
 
         // Under constant writes there are no steps between entries, so purging must keep up with eviction here.
         Purge(spent);
-        for (var left = _isOffThread ? BacklogPacer.WaitMax(Pace) : 0; left > 0 && HasTooManyHidden; left -= SliceWork) Purge(SliceWork);
+        var workMax = _isOffThread ? BacklogPacer.WaitMax(Pace) : 0;
+        for (var left = workMax; left > 0 && _memory.HasTooManyHidden; left -= SliceWork) Purge(SliceWork);
         MakeRoom(kept: null);
 
         // A large table is built in steps. While writes keep the indexes busy there are few of those, so the entries take a share.
-        var idleWork = _unbuilt.Count > 0 && IsTableSmall ? Pace.EntryWork - spent : 0;
-        Build(mayBuild && !IsPaused ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
+        var idleWork = !_builds.IsEmpty && IsTableSmall ? Pace.EntryWork - spent : 0;
+        _builds.Build(mayBuild && !IsPaused ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
         if (HasBacklog && _isOffThread) _pacer.OnWaitExceeded();
         EndWork();
     }
@@ -266,7 +229,7 @@ internal class IndexMaintainer : DerivedState
         if (IsPaused) return false;
         var spent = ProcessBacklogs(Pace.StepWork, isOffThread);
         var rest = Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent);
-        var hasWorked = Purge(rest) | Build(mayBuild ? rest : 0);
+        var hasWorked = Purge(rest) | _builds.Build(mayBuild ? rest : 0);
         EndWork();
         return hasWorked || spent > 0;
     }
@@ -291,7 +254,7 @@ internal class IndexMaintainer : DerivedState
     public virtual bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {
         if (Charges.WasTooLarge(index)) return false;
-        UpdateRoom();
+        _memory.UpdateRoom();
         Reading.Work = DocumentValues.WorkMax;
 
         // An entry never waits for a file.
@@ -301,14 +264,14 @@ internal class IndexMaintainer : DerivedState
             var slice = SliceWork;
             if (index.HasHidden) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Purge(ref work));
             else if (index.Building is null) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Update(ref work));
-            else Continue(OwnScanOf(index), ref slice);
+            else _builds.BuildAlone(index, ref slice);
             Schedule(index);
             MakeRoom(kept: index);
             Readers.Check();
 
             // The rest of the queue may shrink the index again. A new build only grows, so it finds the size within the limit.
             if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, Room.All)) Discard(index);
-            if (index.UsesFile && LacksRoom()) StartOver(index);
+            if (index.UsesFile && _memory.LacksRoom()) StartOver(index);
         }
 
         Charges.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
@@ -328,19 +291,20 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Notes a new index. If it counts as built, a query in the same entry is charged for the build.</summary>
     public void OnCreated(LiveIndex index, bool isBuilding)
     {
-        Recount(index, before: default);
+        _memory.Recount(index, before: default);
         if (!isBuilding) Charges.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
     }
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public virtual void OnChanging(LiveIndex index, Item? old, Item? item)
     {
-        if (_usage.WorkingBytes > Workspace.BytesMax && (!index.OnlyGrows || index.WouldLoad(old)) && LacksRoom()) Discard(index);
+        var mayGrow = _memory.Usage.WorkingBytes > Workspace.BytesMax && (!index.OnlyGrows || index.WouldLoad(old));
+        if (mayGrow && _memory.LacksRoom()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
-        Recount(index, before);
+        _memory.Recount(index, before);
         if (old is not null && index.KeepsWithoutCopy(old))
-            _movedBytes += Math.Min(old.MemoryBytes, index.Usage.WorkingBytes - before.WorkingBytes);
+            _memory.OnMoved(Math.Min(old.MemoryBytes, index.Usage.WorkingBytes - before.WorkingBytes));
         if (index.HasBacklog) Schedule(index);
     }
 
@@ -348,45 +312,37 @@ internal class IndexMaintainer : DerivedState
     protected virtual bool IsReadyForLog(LiveIndex index) => index.IsCurrent;
 
     /// <summary>Lists an index for its backlog, or to be published.</summary>
-    private void Schedule(LiveIndex index)
+    public void Schedule(LiveIndex index)
     {
         if (index.IsScheduled) return;
         index.IsScheduled = true;
         _changed.Add(index);
     }
 
+    /// <summary>Has the queue of builds and the sums of memory computed again before their next use.</summary>
+    public void Invalidate() => _mustRecount = true;
+
     private void Refresh()
     {
         if (!Catalog.Refresh() && !_mustRecount) return;
         _mustRecount = false;
-
-        // A build that has begun has a batch, so it ends before another one begins. After a restart, a new index that is waiting for room
-        // must not take the room of one that has been serving.
-        _unbuilt.Clear();
-        _unbuilt.AddRange(Catalog.All.Where(static one => !one.Index.IsBuilt)
-            .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.IsNew));
-        _hiding.RemoveAll(static index => !index.HasHidden);
+        _builds.Follow(Catalog.All);
         _announcer.Follow(Catalog.All);
-        SetUsage(Catalog.All.Aggregate(default(IndexUsage), static (sum, listed) => sum.Replace(default, listed.Index.Usage)));
+        _memory.RecountAll(Catalog.All);
     }
 
-    private void UpdateRoom()
+    /// <summary>Discards other indexes until the rest fits into memory.</summary>
+    private void MakeRoom(LiveIndex? kept)
     {
-        if (_limits is not var (state, heap, limit, smallest, bytes)) return;
-        (Room, Workspace.BytesMax) = (IndexRoom.Of(state, heap, limit, smallest, bytes), heap.LimitOf(HeapShare.Indexing));
-    }
-
-    /// <summary>Returns true if the indexes exceed their limit. It recomputes that first, because the data may have shrunk.</summary>
-    private bool LacksRoom()
-    {
-        if (ClaimedBytes > Room.All) UpdateRoom();
-        return ExceedsRoom;
+        if (!_memory.LacksRoom()) return;
+        var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept);
+        foreach (var index in _memory.ChooseToDiscard(others, Charges)) Discard(index);
     }
 
     private void EndWork()
     {
         Readers.Check();
-        _limits?.Heap.Report(HeapShare.Indexing, WorkingBytes);
+        _memory.Report();
     }
 
     /// <summary>Processes backlogs, and publishes what is current. Returns the work done.</summary>
@@ -417,7 +373,7 @@ internal class IndexMaintainer : DerivedState
     private bool Purge(long workMax)
     {
         var work = workMax;
-        while (work > 0 && _hiding is [var index, ..])
+        while (work > 0 && _memory.NextToPurge is { } index)
         {
             Work(index, ref work, static (LiveIndex one, ref long slice) => one.Purge(ref slice));
             Readers.Check();
@@ -427,114 +383,16 @@ internal class IndexMaintainer : DerivedState
         return work < workMax;
     }
 
-    /// <summary>Continues the builds that have room, and publishes what is current. Returns false if it did no work.</summary>
-    private bool Build(long workMax)
-    {
-        if (_unbuilt.Count == 0 && !_lacksMemory) return false;
-        var (work, lacksMemory) = (workMax, false);
-        var isLoading = FollowLoads();
-        foreach (var listed in _unbuilt)
-        {
-            var (index, room) = (listed.Index, RoomOf(listed));
-            while (work > 0 && index.Building is not null && !isLoading)
-            {
-                if (Fits(index, room)) Continue(index.Scan ?? NewScanWith(listed), ref work);
-                else if (!TryShrinkScan(index, ref work)) break;
-            }
-
-            lacksMemory |= index.MustBuild && !Fits(index, room);
-            if (index.HasBacklog) Schedule(index);
-            index.Publish();
-        }
-
-        _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);
-        _lacksMemory = lacksMemory;
-        return work < workMax;
-    }
-
-    /// <summary>Begins one scan for all indexes that wait for one, and have the same room.</summary>
-    private KeyScan NewScanWith(ListedIndex first) => new(
-        [.. _unbuilt.Where(one => one.IsNew == first.IsNew && one.Index.Building is { Scan: null }).Select(static one => one.Index)]);
-
-    /// <summary>Takes an index out of a shared scan, because a query in the log has paid for no other.</summary>
-    private KeyScan OwnScanOf(LiveIndex index)
-    {
-        if (index.Scan is { IsShared: false } scan) return scan;
-        _mustRecount = true;
-        return new KeyScan([index]);
-    }
-
-    private void Continue(KeyScan scan, ref long work)
-    {
-        if (scan.NextBusy(_usage.WorkingBytes, Workspace.BatchBytes) is not { } index) scan.Advance(ref work);
-        else Work(index, ref work, static (LiveIndex one, ref long slice) => one.Build(ref slice));
-    }
-
-    /// <summary>
-    /// Leaves the largest member of an index's scan to a later one, so that the smallest indexes are completed if not all have room. The
-    /// last member gives up its saved index, which takes more memory than a build.
-    /// </summary>
-    private bool TryShrinkScan(LiveIndex index, ref long work)
-    {
-        var largest = index.Scan?.Members.Where(one => one != index).MaxBy(static one => one.Usage.TotalBytes);
-        if (largest is null && !index.UsesFile) return false;
-        if (largest is null || index.Usage.TotalBytes > largest.Usage.TotalBytes) largest = index;
-        StartOver(largest);
-
-        // An index that leaves must not begin another scan with the room that it has freed. The next Refresh puts it behind the members.
-        work = largest == index ? 0 : work - _unbuilt.Count;
-        return true;
-    }
-
-    /// <summary>Answers the offers of saved indexes, and takes those that have been read. Returns true if others are being read.</summary>
-    private bool FollowLoads()
-    {
-        var isLoading = false;
-        foreach (var listed in _unbuilt)
-        {
-            if (listed.Index is not { Load: { } load } index) continue;
-            if (!load.IsAccepted) Answer(index, load, RoomOf(listed));
-            else if (load.HasEnded) StartOver(index, load.Result);
-            isLoading |= index.Load is not null;
-        }
-
-        return isLoading;
-    }
-
-    private void Answer(LiveIndex index, IndexLoad load, long room)
-    {
-        var before = index.Usage;
-        var fits = _usage.MemoryBytes - before.MemoryBytes + load.Summary.Bytes <= room;
-        if (fits && !load.HasEnded && index.Progress < ReplacedProgressMax) index.AcceptLoad();
-        else index.RefuseLoad();
-        Recount(index, before);
-        _mustRecount = true;
-    }
-
-    private void StartOver(LiveIndex index, LoadedIndex? loaded = null)
+    public void StartOver(LiveIndex index, LoadedIndex? loaded = null)
     {
         var before = index.Usage;
         index.Discard(loaded);
-        Recount(index, before);
+        _memory.Recount(index, before);
         _mustRecount = true;
     }
 
-    private long RoomOf(ListedIndex listed) => Math.Min(Room.Rebuilt, listed.IsNew ? Room.New : long.MaxValue);
-
-    private bool Fits(LiveIndex index, long room) => _usage.MemoryBytes <= room || index.Table.Count == 0;
-
-    /// <summary>Discards indexes until the rest has room: loading ones, then the largest, and last those that the entry queried.</summary>
-    private void MakeRoom(LiveIndex? kept)
-    {
-        if (!LacksRoom()) return;
-        var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept && !index.IsEmpty);
-        var ordered = others.OrderBy(Charges.IsQueried).ThenByDescending(static one => one.UsesFile);
-        foreach (var index in ordered.ThenByDescending(static one => one.Usage.TotalBytes))
-            if (ExceedsRoom) Discard(index);
-    }
-
     /// <summary>Does one slice of some work, and subtracts it.</summary>
-    private void Work(LiveIndex index, ref long work, IndexWork perform)
+    public void Work(LiveIndex index, ref long work, IndexWork perform)
     {
         var (before, slice) = (index.Usage, Math.Min(work, SliceWork));
         work -= slice;
@@ -542,23 +400,6 @@ internal class IndexMaintainer : DerivedState
         perform(index, ref slice);
         _working = null;
         work = Reading.IsBlocking ? Math.Min(0, slice) : work + slice;
-        Recount(index, before);
-    }
-
-    /// <summary>Updates the sums over all indexes after one has changed.</summary>
-    private void Recount(LiveIndex index, in IndexUsage before)
-    {
-        var after = index.Usage;
-        if (after.WorkingBytes < before.WorkingBytes) _movedBytes = Math.Max(0, _movedBytes - before.WorkingBytes + after.WorkingBytes);
-        if (before.HiddenBytes == 0 && after.HiddenBytes > 0) _hiding.Add(index);
-        if (before.HiddenBytes > 0 && after.HiddenBytes == 0) _hiding.Remove(index);
-        SetUsage(_usage.Replace(before, after));
-    }
-
-    private void SetUsage(in IndexUsage usage)
-    {
-        _usage = usage;
-        Volatile.Write(ref _memoryBytes, usage.MemoryBytes);
-        Volatile.Write(ref _expectedBytes, usage.ExpectedBytes);
+        _memory.Recount(index, before);
     }
 }
