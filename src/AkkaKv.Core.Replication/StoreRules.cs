@@ -53,8 +53,8 @@ internal class StoreRules : ProtocolRules
     /// <summary>R38: a large command has all memory for loads. Otherwise what precedes it in its entry could make it fail.</summary>
     public virtual bool BeginsEntryWithLargeCommand => true;
 
-    /// <summary>R38: in a cache, values that must stay resident displace cold keys from at most half of the floor.</summary>
-    public virtual bool DividesFloor => true;
+    /// <summary>R38: in a cache, values that must stay resident displace cold keys from at most half of the memory.</summary>
+    public virtual bool SharesAlwaysResidentLimit => true;
 
     /// <summary>R38: an entry waits a while for a damaged value. Otherwise one bad sector on each server could cost all states.</summary>
     public virtual bool WaitsForRepair => true;
@@ -63,7 +63,7 @@ internal class StoreRules : ProtocolRules
     public virtual bool WaitsForMemory => true;
 
     /// <summary>
-    /// R23: servers take turns at the room that eviction makes. Otherwise the leader's clients would keep the others out.
+    /// R23: servers take turns at the memory that eviction frees. Otherwise the leader's clients would keep the others out.
     /// </summary>
     public virtual bool WaitsForTurn => true;
 

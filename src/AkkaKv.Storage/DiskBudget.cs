@@ -36,7 +36,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     public SnapshotSize Current => snapshots.Measure(log.Base.Index).Current;
 
     /// <summary>True while writes may be waiting, or be refused, until the next snapshot frees space.</summary>
-    public bool IsSnapshotAwaited => _isSegmentRefused || Room == DiskRoom.Short || !HasRoomToApply(State.Size);
+    public bool IsSnapshotAwaited => _isSegmentRefused || Room == DiskRoom.Short || !HasSpaceToApply(State.Size);
 
     /// <summary>True if a replaced snapshot was still being sent at the last <see cref="Update"/>, and kept its space.</summary>
     public bool AwaitsReaders => _holding.AwaitsReaders;
@@ -67,7 +67,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         {
             var (due, size) = (_holding.UpdateDueAt, State.Size);
             return due.Written <= log.Written || due.Bytes <= size.Bytes || due.DirtyOrLargeBytes <= size.DirtyOrLargeBytes
-                || (Room != DiskRoom.Short && !HasRoomToApply(size));
+                || (Room != DiskRoom.Short && !HasSpaceToApply(size));
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     }
 
     /// <summary>Returns true if the next checkpoint fits into the space that is held, even after another batch of entries.</summary>
-    public bool HasRoomToApply(StateSize size)
+    public bool HasSpaceToApply(StateSize size)
     {
         // Read the checkpoint first: it stops running only after an update has measured its files.
         var (running, holding) = (Running, _holding);

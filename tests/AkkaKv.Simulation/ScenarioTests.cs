@@ -73,7 +73,7 @@ public sealed class ScenarioTests
         ["a script's live memory includes cached code"] = (CommandMemoryScenarios.ScriptMakesGarbage, CommandMemoryScenarios.Plan, "R18"),
         ["a document is indexed with its server's own memory"] =
             (CommandMemoryScenarios.DocumentNeedsTooMuchMemory, CommandMemoryScenarios.Plan, "R18"),
-        ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheFloor, TieringScenarios.Plan, "R38: cold keys"),
+        ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheMemory, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
         ["an entry does not wait for a repair"] = (
             static driver => TieringScenarios.EachServerHasAnotherDamagedValue(driver, isOneWrite: true), TieringScenarios.Plan,

@@ -8,11 +8,11 @@ namespace AkkaKv.Core;
 /// <param name="CommandBytes">The memory of one command when the data has used up its share.</param>
 internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
 {
-    /// <summary>The <see cref="SpareBytes"/> raise the memory of a command to at most this size.</summary>
+    /// <summary>The <see cref="LoadReserveBytes"/> raise the memory of a command to at most this size.</summary>
     private const long TieredCommandBytes = 128L << 20;
 
-    /// <summary>The <see cref="SpareBytes"/> are at most the data's share divided by this number.</summary>
-    private const long SpareDivisor = 8;
+    /// <summary>The <see cref="LoadReserveBytes"/> are at most the data's share divided by this number.</summary>
+    private const long LoadReserveDivisor = 8;
 
     /// <summary>The size beyond which nothing may grow the data. A command that begins within its share can end below it.</summary>
     public long HardBytes => DataBytes + CommandBytes;
@@ -33,7 +33,7 @@ internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
     /// With tiering, the part of the data's share that values leave free. None can be dropped during an entry, which needs it to load
     /// others (rule R38).
     /// </summary>
-    public long SpareBytes => Math.Clamp(TieredCommandBytes - CommandBytes, 0, DataBytes / SpareDivisor);
+    public long LoadReserveBytes => Math.Clamp(TieredCommandBytes - CommandBytes, 0, DataBytes / LoadReserveDivisor);
 
     /// <summary>The memory for the data and the command that is being applied.</summary>
     public long TotalBytes => DataBytes + (2 * CommandBytes);

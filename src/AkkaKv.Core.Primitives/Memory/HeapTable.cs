@@ -13,10 +13,11 @@ internal sealed class HeapTable
     public const long BesideDataBytesMin = 96L << 20;
 
     /// <summary>
-    /// What is kept back from the runtime's limit for holes, as far as <see cref="BesideDataBytesMin"/> remains. A compaction cannot move
-    /// an array that a thread is copying, sending or writing, and may leave the space before it empty: up to one region for large objects.
+    /// What is kept back from the runtime's limit for fragmentation, as far as <see cref="BesideDataBytesMin"/> remains. A compaction
+    /// cannot move an array that a thread is copying, sending or writing, and may leave the space before it empty: up to one region for
+    /// large objects.
     /// </summary>
-    public const long HoleBytes = 32L << 20;
+    public const long FragmentationBytes = 32L << 20;
 
     /// <summary>Stands for the size of a heap without a limit. Sums of shares do not overflow with it.</summary>
     private const long UnlimitedBytes = 1L << 52;
@@ -30,8 +31,8 @@ internal sealed class HeapTable
     private readonly long[] _used = new long[Enum.GetValues<HeapShare>().Length];
     private readonly long _partBytes;
 
-    /// <summary>What the command's share takes from that of the data, see <see cref="HeapLimit.SpareBytes"/>.</summary>
-    private readonly long _spareBytes;
+    /// <summary>What the command's share takes from that of the data, see <see cref="HeapLimit.LoadReserveBytes"/>.</summary>
+    private readonly long _loadReserveBytes;
 
     /// <summary>Creates the table of a heap without a limit.</summary>
     public HeapTable()
@@ -45,13 +46,15 @@ internal sealed class HeapTable
     {
         var dataBytes = Math.Min(maxMemory > 0 ? maxMemory : heapBytes / 4 * 3, DataBytesMaxIn(heapBytes));
         IsLimited = heapBytes != UnlimitedBytes;
-        HeapBytes = heapBytes - (IsLimited ? Math.Clamp(heapBytes - dataBytes - BesideDataBytesMin, 0, HoleBytes) : 0);
+        HeapBytes = heapBytes - (IsLimited ? Math.Clamp(heapBytes - dataBytes - BesideDataBytesMin, 0, FragmentationBytes) : 0);
         _partBytes = (HeapBytes - dataBytes) / Parts;
         Limit = new HeapLimit(dataBytes, CommandParts * _partBytes);
-        _spareBytes = hasTiering ? Limit.SpareBytes : 0;
+        _loadReserveBytes = hasTiering ? Limit.LoadReserveBytes : 0;
     }
 
-    /// <summary>The size that is divided: the runtime's limit, less what is kept back for <see cref="HoleBytes">holes</see>.</summary>
+    /// <summary>
+    /// The size that is divided: the runtime's limit, less what is kept back for <see cref="FragmentationBytes">fragmentation</see>.
+    /// </summary>
     public long HeapBytes { get; }
 
     public bool IsLimited { get; }
@@ -59,7 +62,7 @@ internal sealed class HeapTable
     public HeapLimit Limit { get; }
 
     /// <summary>What old versions may borrow: up to half of the share for clients, while no client needs it.</summary>
-    public long SpareClientBytes => Math.Max(0, Math.Min(LeftOf(HeapShare.Clients), LimitOf(HeapShare.Clients) / 2));
+    public long BorrowableClientBytes => Math.Max(0, Math.Min(LeftOf(HeapShare.Clients), LimitOf(HeapShare.Clients) / 2));
 
     /// <summary>
     /// Set by the host, and called before much is allocated. It may pause the caller to collect garbage, for which no share has room.
@@ -82,11 +85,12 @@ internal sealed class HeapTable
     [MethodImpl(MethodImplOptions.AggressiveInlining)] // Each request asks, and the share is a constant.
     public long LimitOf(HeapShare share, long dataBytes)
     {
-        var unused = Math.Max(0, Limit.DataBytes - _spareBytes - dataBytes);
+        var unused = Math.Max(0, Limit.DataBytes - _loadReserveBytes - dataBytes);
         return share switch
         {
-            HeapShare.Data => Limit.DataBytes - _spareBytes,
-            HeapShare.Command => _spareBytes + (2 * Limit.CommandBytesBeside(dataBytes + _spareBytes)), // 8 parts, and half of unused.
+            HeapShare.Data => Limit.DataBytes - _loadReserveBytes,
+            // 8 parts, and half of the unused memory.
+            HeapShare.Command => _loadReserveBytes + (2 * Limit.CommandBytesBeside(dataBytes + _loadReserveBytes)),
             HeapShare.Clients => (6 * _partBytes) + (unused / 4),
             HeapShare.OldVersions => (3 * _partBytes) + (unused / 8),
             HeapShare.Log => (2 * _partBytes) + (unused / 16),

@@ -58,8 +58,8 @@ internal sealed class TDigest(TDigestHeader empty)
     /// <summary>Adds a centroid, after a compression if the buffer is full. Returns false on overflow.</summary>
     public bool TryAdd(Centroid centroid)
     {
-        if (Header.Room <= 0) Compress();
-        return Header.Room > 0 && TryAppend(centroid);
+        if (Header.FreeCount <= 0) Compress();
+        return Header.FreeCount > 0 && TryAppend(centroid);
     }
 
     /// <summary>Adds the observations of another t-digest, and compresses both before that. Returns false on overflow.</summary>

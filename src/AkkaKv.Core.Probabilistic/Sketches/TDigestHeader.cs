@@ -25,7 +25,7 @@ internal readonly record struct TDigestHeader(
     public long Capacity => (6 * Compression) + 10;
 
     /// <summary>The number of centroids that can be added before a compression; negative if one is overdue.</summary>
-    public long Room => Capacity - 1 - Count;
+    public long FreeCount => Capacity - 1 - Count;
 
     public long Count => Merged + Unmerged;
 

@@ -54,12 +54,12 @@ internal sealed class TDigestAdd() : TDigestOperation(
         {
             x.Reply.Error(Overflow);
         }
-        else if (values.Count <= Math.Min(header.Room, AppendedMax))
+        else if (values.Count <= Math.Min(header.FreeCount, AppendedMax))
         {
             Append(draft, header, values);
             x.Reply.Ok();
         }
-        else if (ChargeAdding(draft, values.Count) && Load(draft, draft.Stored, Math.Min(values.Count, header.Room)) is { } digest)
+        else if (ChargeAdding(draft, values.Count) && Load(draft, draft.Stored, Math.Min(values.Count, header.FreeCount)) is { } digest)
         {
             var added = 0;
             while (added < values.Count && digest.TryAdd(CentroidOf(values[added]))) added++;

@@ -28,7 +28,8 @@ internal sealed class LargeEntry : ILargeWork
 
     public void Complete(IResultSink sink)
     {
-        foreach (var (session, hasUsedRoom, wasTurnedAway) in _results.Room) sink.OnEvictionRoom(session, hasUsedRoom, wasTurnedAway);
+        foreach (var (session, hasAddedData, wasTurnedAway) in _results.EvictionDemands)
+            sink.OnEvictionDemand(session, hasAddedData, wasTurnedAway);
         foreach (var held in _results.All) sink.OnResult(held.SessionId, held.Sequence, held.Outcome, held.Results, held.Work);
         _state.Publish(_entry);
         PooledBuffer.Release(_entry.Payload);
@@ -42,10 +43,10 @@ internal sealed class LargeEntry : ILargeWork
 
         public List<Result> All { get; } = [];
 
-        public List<(long SessionId, bool HasUsedRoom, bool WasTurnedAway)> Room { get; } = [];
+        public List<(long SessionId, bool HasAddedData, bool WasTurnedAway)> EvictionDemands { get; } = [];
 
-        public void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway) =>
-            Room.Add((sessionId, hasUsedRoom, wasTurnedAway));
+        public void OnEvictionDemand(long sessionId, bool hasAddedData, bool wasTurnedAway) =>
+            EvictionDemands.Add((sessionId, hasAddedData, wasTurnedAway));
 
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
             All.Add(new Result(sessionId, sequence, outcome, results, work));

@@ -29,18 +29,22 @@ internal static class LimitProposer
         var (logged, use) = (state.MemoryLimits, new MemoryUse(state, wanted));
         if (!state.Features.HasMemoryLimits || (logged is null && use.Max == 0 && wanted.Servers == ServerLimits.None)) return null;
 
-        var (evictedBytes, isForFloor) = (0L, use.Floor.Excess > use.Data.Excess);
+        var (evictedBytes, isForMemory) = (0L, use.AlwaysResident.Excess > use.Data.Excess);
         foreach (var (item, database) in evicted)
-            evictedBytes += isForFloor ? KeyEvictor.FloorBytesOf(state, item, database) : KeyEvictor.BytesOf(state, item, database);
+        {
+            evictedBytes += isForMemory
+                ? KeyEvictor.AlwaysResidentBytesOf(state, item, database)
+                : KeyEvictor.BytesOf(state, item, database);
+        }
 
         // Writes may use half of what eviction frees until a lowered limit is reached.
         var dataMaxDecrease = Math.Max(0, (logged?.Servers.DataMax ?? 0) - wanted.Servers.DataMax);
-        var allowedExcess = (logged?.FormerMax ?? use.Heap.DataBytes) - use.UnweightedFloorMax + dataMaxDecrease;
+        var allowedExcess = (logged?.FormerMax ?? use.Heap.DataBytes) - use.UnweightedAlwaysResidentMax + dataMaxDecrease;
         var next = wanted with
         {
             FormerMax = use.Max == 0 || use.Policy == EvictionPolicy.NoEviction
                 ? use.Heap.DataBytes
-                : use.UnweightedFloorMax + Math.Max(0, Math.Min(allowedExcess - ((evictedBytes + 1) / 2), use.Excess)),
+                : use.UnweightedAlwaysResidentMax + Math.Max(0, Math.Min(allowedExcess - ((evictedBytes + 1) / 2), use.Excess)),
         };
         return next == logged ? null : next;
     }

@@ -61,10 +61,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, StoreRules rules
     /// <summary>Returns this server's policy, with the smallest limit of all servers. CONFIG SET may have changed both.</summary>
     public MemoryLimit ConfiguredAt(KeyValueState state, Instant now)
     {
-        // With tiering, large collections lower the limit only when the floor can no longer leave the values their share.
+        // With tiering, large collections lower the limit only when the always-resident data takes the share of the values.
         var servers = WantedAt(state, now).Servers;
         var collectionBytes = state.IsTiered
-            ? state.Tiers.FloorCollectionBytes - MemoryUse.ValueShareOf(servers.MaxBeside(0))
+            ? state.Tiers.AlwaysResidentCollectionBytes - MemoryUse.ValueShareOf(servers.MaxBeside(0))
             : state.LargeCollectionBytes;
         return new(servers.MaxBeside(collectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
     }

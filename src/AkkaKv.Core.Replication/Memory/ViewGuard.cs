@@ -41,12 +41,12 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     public bool AwaitsNextSnapshot => _interruptions > InterruptionsMax;
 
     /// <summary>One long string may exceed the share, so the readers also borrow from the clients.</summary>
-    private long LeftBytes => heap.LeftOf(HeapShare.OldVersions) + heap.SpareClientBytes;
+    private long LeftBytes => heap.LeftOf(HeapShare.OldVersions) + heap.BorrowableClientBytes;
 
     private bool IsExceeded => LeftBytes < 0 && _claim.Bytes > heap.LimitOf(HeapShare.OldVersions) / GuaranteedDivisor;
 
     /// <summary>What each reader may add until the next check. Together they may exceed the share by the memory of a command.</summary>
-    private long RoomOfEach => (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
+    private long AllowanceOfEach => (Math.Max(0, LeftBytes) + heap.Limit.CommandBytes) / _readers.Count;
 
     /// <summary>Forgets the readers that have ended, and takes over the new ones of a state. An entry may be running meanwhile.</summary>
     public void Collect(KeyValueState state)
@@ -65,7 +65,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
             _readers.Add(reader);
 
             // A read can begin between the last check and a large entry.
-            reader.RetainedBytesMax = RoomOfEach;
+            reader.RetainedBytesMax = AllowanceOfEach;
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         }
 
         _waitingSince = null;
-        foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + RoomOfEach;
+        foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + AllowanceOfEach;
         return false;
     }
 
@@ -118,6 +118,6 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         reader.Abandon(state.IsMetadataOnly
             ? "this server needs the memory to load another server's snapshot"
             : "the data changes faster than it is read, and its old versions exceed their share of the heap, which is "
-                + $"{(heap.LimitOf(HeapShare.OldVersions) + heap.SpareClientBytes) >> 20} MiB");
+                + $"{(heap.LimitOf(HeapShare.OldVersions) + heap.BorrowableClientBytes) >> 20} MiB");
     }
 }

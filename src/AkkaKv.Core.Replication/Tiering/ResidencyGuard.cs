@@ -24,7 +24,7 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
     {
         if (state.Residency is not { HasTiering: true } || !state.Features.HasCheckpoints) return false;
         var (max, tiers) = (BytesMaxOf(state), state.Tiers);
-        return Math.Min(state.ResidentBytes - max, tiers.SeparableBytes - tiers.SavedBytes) > max / SlackDivisor;
+        return Math.Min(state.ResidentBytes - max, tiers.OffloadableBytes - tiers.SavedBytes) > max / SlackDivisor;
     }
 
     /// <summary>Drops and promotes some values. Returns true if there is more to do.</summary>
@@ -35,7 +35,7 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
         var hasMore = residency.Step(settings.DropsAllValues ? 0 : max);
         if (!residency.HasTiering) return hasMore;
         var tiers = state.Tiers;
-        var room = Math.Max(max / SlackDivisor, max - (state.MemoryBytes - tiers.SeparableBytes));
+        var room = Math.Max(max / SlackDivisor, max - (state.MemoryBytes - tiers.OffloadableBytes));
         WantsCheckpoint = tiers.DirtyBytes > room / DirtyDivisor || (!hasMore && MustWait(state))
             || (settings.DropsAllValues && state.Tables.Any(static found => found.Table.Files.Size.DirtyBytes > 0));
         residency.Values.AwaitsCheckpoint = WantsCheckpoint;
@@ -50,12 +50,12 @@ internal sealed class ResidencyGuard(ReplicationSettings settings)
         return max - Math.Clamp(unbuilt, 0, max - (max / SlackDivisor));
     }
 
-    /// <summary>Large collections count twice, as without tiering, but the values keep half of their share beside the floor.</summary>
+    /// <summary>Large collections count twice, as without tiering, but the values that can be cold keep half of their share.</summary>
     private long LimitOf(KeyValueState state)
     {
         var configured = state.Settings.Override(new MemoryLimit(settings.MemoryBytesMax, settings.EvictionPolicy)).Max;
-        var (max, tiers) = (MemoryFigures.SmallerMax(configured, _own.Heap.DataBytes - _own.Heap.SpareBytes), state.Tiers);
-        var least = state.MemoryBytes - tiers.SeparableBytes + (MemoryUse.ValueShareOf(max) / 2);
+        var (max, tiers) = (MemoryFigures.SmallerMax(configured, _own.Heap.DataBytes - _own.Heap.LoadReserveBytes), state.Tiers);
+        var least = state.MemoryBytes - tiers.OffloadableBytes + (MemoryUse.ValueShareOf(max) / 2);
         return _own.WeightedMax == 0
             ? max
             : Math.Min(max, Math.Max(least, _own.MaxBeside(tiers.ResidentCollectionBytes + state.Derived.MemoryBytes)));

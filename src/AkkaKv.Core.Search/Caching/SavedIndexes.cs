@@ -52,14 +52,14 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
     public bool HasWorkIn(KeyValueState state) => state.Indexes.Catalog.All.Any(listed => IsLarge(listed.Index));
 
     /// <summary>Loads what has been accepted, and saves at most one index.</summary>
-    /// <param name="spareBytes">The disk space that further files may take; negative if all files must give way to the data.</param>
+    /// <param name="usableDiskBytes">The disk space that further files may take; negative if all files must give way to the data.</param>
     /// <returns>True if a load waits to be accepted, or for its index to appear, so that the next step should follow soon.</returns>
-    public bool Step(KeyValueState state, long spareBytes)
+    public bool Step(KeyValueState state, long usableDiskBytes)
     {
         var isComplete = !state.IsMetadataOnly && !state.IsReplaying && state.AppliedIndex != LogIndex.Zero
             && state.Indexes.Catalog.IsPublished;
         var all = state.Indexes.Catalog.All;
-        if (spareBytes < 0 && !IsEmpty)
+        if (usableDiskBytes < 0 && !IsEmpty)
         {
             report("The saved search indexes are deleted, because the disk is nearly full");
             DeleteAllBut([]);
@@ -76,7 +76,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         if (!isComplete) return !IsEmpty;
 
         DeleteAllBut(all.Where(one => !one.Index.IsBuilt || IsLarge(one.Index)).Select(NameOf));
-        if (clock() >= _nextSaveAt) SaveNext(state, all, spareBytes);
+        if (clock() >= _nextSaveAt) SaveNext(state, all, usableDiskBytes);
         return false;
     }
 
@@ -130,13 +130,13 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         return null;
     }
 
-    private void SaveNext(KeyValueState state, IReadOnlyList<ListedIndex> all, long spareBytes)
+    private void SaveNext(KeyValueState state, IReadOnlyList<ListedIndex> all, long usableDiskBytes)
     {
         var (start, pause) = (clock(), 0L);
         for (var left = all.Count; left > 0 && pause == 0; left--)
         {
             _turn = (_turn + 1) % all.Count;
-            if (IsLarge(all[_turn].Index)) pause = SaveIfDue(state, all[_turn], spareBytes);
+            if (IsLarge(all[_turn].Index)) pause = SaveIfDue(state, all[_turn], usableDiskBytes);
         }
 
         var end = clock();
@@ -144,7 +144,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
     }
 
     /// <returns>The least pause before the next save, in milliseconds; 0 if nothing was written.</returns>
-    private long SaveIfDue(KeyValueState state, ListedIndex listed, long spareBytes)
+    private long SaveIfDue(KeyValueState state, ListedIndex listed, long usableDiskBytes)
     {
         using var index = IndexSnapshot.Open(state, listed.Name);
         var (name, applied, summary) = (NameOf(listed), state.AppliedIndex, (IndexSummary?)null);
@@ -154,7 +154,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
             // A file must hold under any limit on the memory for a document.
             if (index.Listed?.Index != listed.Index || index.Content is not { DependsOnMemory: false } content) return;
             var next = new IndexSummary(content.Documents.Count, content.LastId, content.HeapBytes, applied.Value);
-            if (next.Bytes > spareBytes || !IsWanted() || All.GetValueOrDefault(name)?.IsOutdatedBy(content, applied) == false) return;
+            if (next.Bytes > usableDiskBytes || !IsWanted() || All.GetValueOrDefault(name)?.IsOutdatedBy(content, applied) == false) return;
             summary = next;
             isSaved = files.TryWrite(name, next.Bytes, output => IndexFile.Write(index, next, Open(output, listed.Index, IsWanted)));
             if (isSaved) All[name] = new SavedIndex { Summary = next, Lineage = content.Lineage };

@@ -26,7 +26,9 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
 
     public bool IsBuilding => BuildingSince != LogIndex.Zero;
 
-    /// <summary>The last <see cref="IndexRoom.Ceiling"/> that the leader's server has announced, or <see cref="NoCeiling"/>.</summary>
+    /// <summary>
+    /// The last <see cref="IndexMemoryLimits.Ceiling"/> that the leader's server has announced, or <see cref="NoCeiling"/>.
+    /// </summary>
     public long Ceiling => BinaryPrimitives.ReadInt64LittleEndian(_bytes[CeilingAt..]);
 
     public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];

@@ -63,7 +63,7 @@ internal sealed class GraphCache(GraphThresholds thresholds, ICacheFiles? files,
         foreach (var (source, graph) in FollowAll(state))
         {
             if (!graphs.TryAdd(source.Identity, graph)) continue;
-            graph.RoomBytes = _claim.BytesLeft + graph.SurplusBytes;
+            graph.SurplusBytesMax = _claim.BytesLeft + graph.SurplusBytes;
             all.Add(graph);
             if (source.Key is { } key) collections[NameOf(source.Database, key)] = graph;
             if (graph.HoldsWrites) holding.Add(source with { Tree = null });

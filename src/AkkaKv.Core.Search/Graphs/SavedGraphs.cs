@@ -32,7 +32,7 @@ internal sealed class SavedGraphs(ICacheFiles files)
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
         var candidates = All
-            .Where(saved => match.ShareOf(saved.Summary) >= 0.5 && match.SurplusOf(saved.Summary.Nodes) <= owner.RoomBytes)
+            .Where(saved => match.ShareOf(saved.Summary) >= 0.5 && match.SurplusOf(saved.Summary.Nodes) <= owner.SurplusBytesMax)
             .OrderBy(saved => match.ShareOf(saved.Summary) * saved.Summary.Nodes).ThenBy(static saved => saved.Owner is null)
             .Reverse().ToList();
         foreach (var saved in candidates)

@@ -12,7 +12,7 @@ internal sealed class TreeGraph
     /// <summary>The number of elements from which it concludes what two trees have in common.</summary>
     public const int Samples = 16;
 
-    /// <summary>The graph is repaired when one in this many nodes is dead, or the dead ones take half of its room.</summary>
+    /// <summary>The graph is repaired when one in this many nodes is dead, or the dead ones take half of its limit.</summary>
     private const int DeadDivisor = 8;
 
     /// <summary>The graph is saved when one in this many nodes has changed.</summary>
@@ -83,7 +83,7 @@ internal sealed class TreeGraph
         + (_version is null ? 0 : _graph.DeadBytes + _graph.FreeIdBytes);
 
     /// <summary>The <see cref="SurplusBytes"/> for which there is room.</summary>
-    public long RoomBytes { get; set; } = long.MaxValue;
+    public long SurplusBytesMax { get; set; } = long.MaxValue;
 
     public long LatestBytes => _latest.Bytes;
 
@@ -202,7 +202,7 @@ internal sealed class TreeGraph
 
         old = default; // The rest of the pass may take long, and must not keep the removed elements in memory.
         _removedNodeBytes = 0;
-        if (_graph.DeadCount > _graph.Count / DeadDivisor || _graph.DeadBytes > RoomBytes / 2)
+        if (_graph.DeadCount > _graph.Count / DeadDivisor || _graph.DeadBytes > SurplusBytesMax / 2)
         {
             _unsaved += _graph.DeadCount;
             foreach (var work in GraphRepair.Run(_graph)) yield return work;

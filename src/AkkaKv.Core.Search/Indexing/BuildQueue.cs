@@ -31,7 +31,7 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
             .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.IsNew));
     }
 
-    /// <summary>Continues the builds that have room, and publishes what is current. Returns false if it did no work.</summary>
+    /// <summary>Continues the builds that have bytesMax, and publishes what is current. Returns false if it did no work.</summary>
     public bool Build(long workMax)
     {
         if (_unbuilt.Count == 0 && !_lacksMemory) return false;
@@ -39,14 +39,14 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
         var isLoading = FollowLoads();
         foreach (var listed in _unbuilt)
         {
-            var (index, room) = (listed.Index, memory.RoomOf(listed));
+            var (index, bytesMax) = (listed.Index, memory.BytesMaxOf(listed));
             while (work > 0 && index.Building is not null && !isLoading)
             {
-                if (memory.Fits(index, room)) Continue(index.Scan ?? NewScanWith(listed), ref work);
+                if (memory.Fits(index, bytesMax)) Continue(index.Scan ?? NewScanWith(listed), ref work);
                 else if (!TryShrinkScan(index, ref work)) break;
             }
 
-            lacksMemory |= index.MustBuild && !memory.Fits(index, room);
+            lacksMemory |= index.MustBuild && !memory.Fits(index, bytesMax);
             if (index.HasBacklog) maintainer.Schedule(index);
             index.Publish();
         }
@@ -68,7 +68,7 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
         Continue(scan, ref work);
     }
 
-    /// <summary>Begins one scan for all indexes that wait for one, and have the same room.</summary>
+    /// <summary>Begins one scan for all indexes that wait for one, and have the same limit.</summary>
     private KeyScan NewScanWith(ListedIndex first) => new(
         [.. _unbuilt.Where(one => one.IsNew == first.IsNew && one.Index.Building is { Scan: null }).Select(static one => one.Index)]);
 
@@ -91,7 +91,7 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
         if (largest is null || index.Usage.TotalBytes > largest.Usage.TotalBytes) largest = index;
         maintainer.StartOver(largest);
 
-        // An index that leaves must not begin another scan with the room that it has freed. The next Refresh puts it behind the members.
+        // An index that leaves must not begin another scan with the memory that it has freed. The next Refresh puts it behind the members.
         work = largest == index ? 0 : work - _unbuilt.Count;
         return true;
     }
@@ -103,7 +103,7 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
         foreach (var listed in _unbuilt)
         {
             if (listed.Index is not { Load: { } load } index) continue;
-            if (!load.IsAccepted) Answer(index, load, memory.RoomOf(listed));
+            if (!load.IsAccepted) Answer(index, load, memory.BytesMaxOf(listed));
             else if (load.HasEnded) maintainer.StartOver(index, load.Result);
             isLoading |= index.Load is not null;
         }
@@ -111,10 +111,10 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
         return isLoading;
     }
 
-    private void Answer(LiveIndex index, IndexLoad load, long room)
+    private void Answer(LiveIndex index, IndexLoad load, long bytesMax)
     {
         var before = index.Usage;
-        var fits = memory.Usage.MemoryBytes - before.MemoryBytes + load.Summary.Bytes <= room;
+        var fits = memory.Usage.MemoryBytes - before.MemoryBytes + load.Summary.Bytes <= bytesMax;
         if (fits && !load.HasEnded && index.Progress < ReplacedProgressMax) index.AcceptLoad();
         else index.RefuseLoad();
         memory.Recount(index, before);

@@ -243,14 +243,14 @@ internal sealed class DocumentValues
     {
         if (!isFinite) return "the vector has a component that is not a finite number of its type";
         _values.Advance(format.StoredBytes);
-        return CheckRoom(0);
+        return CheckSize(0);
     }
 
     private string? AddString(IndexField field, ReadOnlySpan<byte> text, WorkBudget budget)
     {
         if (field.Kind == FieldKind.Geo)
             return budget.Visit(text.Length) && TryParsePoint(text, out var point) ? Add((ulong)point.ToScore()) : "Invalid geo string";
-        if (CheckRoom(text.Length) is { } problem) return problem;
+        if (CheckSize(text.Length) is { } problem) return problem;
         _values.WriteCounted(text);
         return null;
     }
@@ -261,9 +261,9 @@ internal sealed class DocumentValues
     {
         BinaryPrimitives.WriteUInt64BigEndian(_values.GetSpan(sizeof(ulong)), number);
         _values.Advance(sizeof(ulong));
-        return CheckRoom(0);
+        return CheckSize(0);
     }
 
-    private string? CheckRoom(int bytes) =>
+    private string? CheckSize(int bytes) =>
         _values.WrittenCount + (long)bytes > BytesMax ? $"the indexed values of a document may have at most {BytesMax} bytes" : null;
 }

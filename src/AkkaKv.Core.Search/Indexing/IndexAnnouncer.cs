@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>What the leader's server reports of one index, with INDEXSTATE.</summary>
 /// <param name="BuildingSince">The <see cref="IndexEntry.BuildingSince"/> that the report refers to.</param>
-/// <param name="Ceiling">The server's <see cref="IndexRoom.Ceiling"/> if it has the index; null if it has discarded it.</param>
+/// <param name="Ceiling">The server's <see cref="IndexMemoryLimits.Ceiling"/> if it has the index; null if it has discarded it.</param>
 internal readonly record struct IndexAnnouncement(byte[] Name, LogIndex BuildingSince, long? Ceiling)
 {
     public bool IsLoss => Ceiling is null;

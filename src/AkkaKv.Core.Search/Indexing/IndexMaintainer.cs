@@ -70,10 +70,10 @@ internal class IndexMaintainer : DerivedState
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
 
-    public IndexRoom Room
+    public IndexMemoryLimits MemoryLimits
     {
-        get => _memory.Room;
-        set => _memory.Room = value;
+        get => _memory.MemoryLimits;
+        set => _memory.MemoryLimits = value;
     }
 
     public override long MemoryBytes => _memory.MemoryBytes;
@@ -110,11 +110,11 @@ internal class IndexMaintainer : DerivedState
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
     /// <summary>The bytes of further documents that may expire or be evicted now. At least 1 if no work is pending.</summary>
-    public long RemovalRoom => _memory.NextToPurge is null && !HasBacklog ? Math.Max(1, _memory.FreeBytes) : _memory.FreeBytes;
+    public long FreeBytesForRemovals => _memory.NextToPurge is null && !HasBacklog ? Math.Max(1, _memory.FreeBytes) : _memory.FreeBytes;
 
     /// <summary>
     /// True if the next entry should wait for the backlog, so that writes are no faster than their indexing. It waits for hidden
-    /// documents only if they exceed their room.
+    /// documents only if they exceed their limit.
     /// </summary>
     public bool HoldsWrites => (HasBacklog && _pacer.HoldsWrites) || _memory.HasTooManyHidden;
 
@@ -183,7 +183,7 @@ internal class IndexMaintainer : DerivedState
         if (!Catalog.IsPublished) Refresh();
         Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
-        if (Catalog.All.Count > 0) _memory.UpdateRoom();
+        if (Catalog.All.Count > 0) _memory.UpdateLimits();
         _memory.BeginCommands();
     }
 
@@ -206,7 +206,7 @@ internal class IndexMaintainer : DerivedState
             return;
         }
 
-        _memory.UpdateRoom();
+        _memory.UpdateLimits();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Charges.UsedAllowance);
         var spent = ProcessBacklogs(IsPaused ? 0 : work, _isOffThread);
 
@@ -254,7 +254,7 @@ internal class IndexMaintainer : DerivedState
     public virtual bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {
         if (Charges.WasTooLarge(index)) return false;
-        _memory.UpdateRoom();
+        _memory.UpdateLimits();
         Reading.Work = DocumentValues.WorkMax;
 
         // An entry never waits for a file.
@@ -270,8 +270,8 @@ internal class IndexMaintainer : DerivedState
             Readers.Check();
 
             // The rest of the queue may shrink the index again. A new build only grows, so it finds the size within the limit.
-            if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, Room.All)) Discard(index);
-            if (index.UsesFile && _memory.LacksRoom()) StartOver(index);
+            if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, MemoryLimits.All)) Discard(index);
+            if (index.UsesFile && _memory.LacksMemory()) StartOver(index);
         }
 
         Charges.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
@@ -299,7 +299,7 @@ internal class IndexMaintainer : DerivedState
     public virtual void OnChanging(LiveIndex index, Item? old, Item? item)
     {
         var mayGrow = _memory.Usage.WorkingBytes > Workspace.BytesMax && (!index.OnlyGrows || index.WouldLoad(old));
-        if (mayGrow && _memory.LacksRoom()) Discard(index);
+        if (mayGrow && _memory.LacksMemory()) Discard(index);
         var before = index.Usage;
         index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
         _memory.Recount(index, before);
@@ -334,7 +334,7 @@ internal class IndexMaintainer : DerivedState
     /// <summary>Discards other indexes until the rest fits into memory.</summary>
     private void MakeRoom(LiveIndex? kept)
     {
-        if (!_memory.LacksRoom()) return;
+        if (!_memory.LacksMemory()) return;
         var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept);
         foreach (var index in _memory.ChooseToDiscard(others, Charges)) Discard(index);
     }

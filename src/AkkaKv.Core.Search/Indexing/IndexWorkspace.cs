@@ -38,7 +38,7 @@ internal sealed class IndexWorkspace(KeyComparer comparer, PagePool pages)
     public long TermBytes => Math.Min(BytesMax / 2, TermBytesMax);
 
     /// <summary>The memory of the buffers that no index has.</summary>
-    public long SpareBytes => (_scratch?.MemoryBytes ?? 0) + (_queue?.MemoryBytes ?? 0);
+    public long PooledBytes => (_scratch?.MemoryBytes ?? 0) + (_queue?.MemoryBytes ?? 0);
 
     public DocumentScratch RentScratch() => Take(ref _scratch) ?? new DocumentScratch(comparer.Hash);
 
@@ -57,11 +57,11 @@ internal sealed class IndexWorkspace(KeyComparer comparer, PagePool pages)
         if (queue.MemoryBytes <= BytesMax / 8 && queue.IsSmall) _queue = queue;
     }
 
-    private static T? Take<T>(ref T? spare)
+    private static T? Take<T>(ref T? pooled)
         where T : class
     {
-        var taken = spare;
-        spare = null;
+        var taken = pooled;
+        pooled = null;
         return taken;
     }
 }

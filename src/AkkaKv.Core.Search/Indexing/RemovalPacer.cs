@@ -27,13 +27,13 @@ internal sealed class RemovalPacer
             // round, so that removals keep up with writes.
             var weight = charges.Allowance + Math.Max(0, charges.AddedWeight - last.AddedWeight);
             var writes = charges.GrowingWrites - last.GrowingWrites;
-            new Round(router, state.Indexes.RemovalRoom, weight, charges.Allowance / FieldsDivisor, writes)
+            new Round(router, state.Indexes.FreeBytesForRemovals, weight, charges.Allowance / FieldsDivisor, writes)
                 .Trim(expiredIn == 0 ? expired : [], evicted, state.ExpiryTime);
         }
     }
 
     /// <summary>The remaining limits of a round. The last document may exceed them, so that one of any size can be removed.</summary>
-    /// <param name="bytes">The room in the backlog.</param>
+    /// <param name="bytes">The free memory of the backlog.</param>
     /// <param name="weight">The <see cref="IndexingWeight"/> of the documents that may be removed.</param>
     /// <param name="fieldWeight">The same for the hashes that may lose fields.</param>
     /// <param name="writes">The number of further hashes that may lose fields, which costs as much as writing those did.</param>

@@ -66,13 +66,17 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             if (_databases.Notifier.HasListeners || context.Shard is not null)
                 _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var (before, published) = (WorkDone, _databases.Notifier.PublishedCount);
-            (_postponed, _memory.HasUsedRoom) = (null, false);
+            (_postponed, _memory.HasAddedData) = (null, false);
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
             if (context.Features.HasChecksum) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
             if (results.IsEmpty) outcome = _postponed ?? outcome;
-            if (_memory.HasUsedRoom || _postponed == RequestOutcome.WaitsForEviction)
-                sink.OnEvictionRoom(request.SessionId, _memory.HasUsedRoom, wasTurnedAway: _postponed == RequestOutcome.WaitsForEviction);
+            if (_memory.HasAddedData || _postponed == RequestOutcome.WaitsForEviction)
+            {
+                var wasTurnedAway = _postponed == RequestOutcome.WaitsForEviction;
+                sink.OnEvictionDemand(request.SessionId, _memory.HasAddedData, wasTurnedAway);
+            }
+
             if (_databases.Notifier.PublishedCount != published)
                 sink.OriginOf(request.SessionId, request.Sequence)?.OnPublished(entry.Index);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);

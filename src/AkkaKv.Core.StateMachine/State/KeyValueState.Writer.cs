@@ -310,8 +310,8 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// Releases the memory of deleted data between two commands, because the next ones may take its place. It is otherwise kept by holes in
-    /// the slabs and by views, until after the entry. Clients see no change.
+    /// Releases the memory of deleted data between two commands, because the next ones may take its place. It is otherwise kept by free
+    /// blocks in the slabs and by views, until after the entry. Clients see no change.
     /// </summary>
     internal void ReleaseDeletedData()
     {
@@ -480,7 +480,7 @@ public sealed partial class KeyValueState
     /// </summary>
     private void BeginWrite() => Interlocked.Increment(ref _sequence);
 
-    /// <summary>Frees the blocks that nothing needs any more, and fills some of the holes.</summary>
+    /// <summary>Frees the blocks that nothing needs any more, and moves some records into free blocks.</summary>
     /// <returns>The rest of the step's budget.</returns>
     private long CompactSlabs(long budget = CompactedBytesPerStep)
     {

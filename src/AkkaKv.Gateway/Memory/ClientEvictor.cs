@@ -124,8 +124,8 @@ internal sealed class ClientEvictor(ClientMemory memory, ClientRegistry clients,
     /// <summary>Lists the connections that no longer fit because the data has grown, those that have been idle the longest first.</summary>
     private IEnumerable<ClientState> FindSurplusConnections()
     {
-        var spare = clients.All.Where(static client => !client.Memory.IsEvicted && !client.NoEvict);
-        foreach (var client in memory.HasRoomForConnection ? [] : spare.OrderByDescending(static client => client.IdleSeconds).ToList())
+        var evictable = clients.All.Where(static client => !client.Memory.IsEvicted && !client.NoEvict);
+        foreach (var client in memory.HasRoomForConnection ? [] : evictable.OrderByDescending(static client => client.IdleSeconds).ToList())
         {
             if (memory.KeptBytes - Volatile.Read(ref _evictedBytes) < memory.ReservableBytes)
                 yield break;

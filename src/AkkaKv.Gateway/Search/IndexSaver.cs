@@ -29,7 +29,7 @@ internal sealed class IndexSaver : CacheWorker
     /// copy of the data, so it does not cause the shortage that would delete it.
     /// </summary>
     /// <param name="freeBytes">The space beside the reserve; null if it is unknown.</param>
-    public static long SpareBytes(DiskRoom room, long? freeBytes, long dataBytes) =>
+    public static long UsableDiskBytes(DiskRoom room, long? freeBytes, long dataBytes) =>
         room != DiskRoom.Enough || freeBytes < CacheDirectory.FreeBytesMin
             ? -1
             : Math.Max(0, ((freeBytes ?? 0) - CacheDirectory.FreeBytesMin - dataBytes) / 2);
@@ -37,7 +37,7 @@ internal sealed class IndexSaver : CacheWorker
     protected override TimeSpan? Work()
     {
         var state = _view.State;
-        if (_saved.Step(state, SpareBytes(_view.Status.Room, _files.FindFreeBytes(), state.MemoryBytes)))
+        if (_saved.Step(state, UsableDiskBytes(_view.Status.Room, _files.FindFreeBytes(), state.MemoryBytes)))
             return LoadPause;
         return _saved.IsEmpty && !HasWork ? null : IdlePause;
     }

@@ -11,7 +11,7 @@ namespace AkkaKv.Server.Hosting;
 internal sealed class HeapCompactor
 {
     /// <summary>The heap is compacted when less than its limit divided by this number is left. One command needs about that much.</summary>
-    private const int RoomDivisor = 10;
+    private const int HeadroomDivisor = 10;
 
     /// <summary>The heap is measured at most once while its limit divided by this number is allocated.</summary>
     private const int StepDivisor = 128;
@@ -27,7 +27,9 @@ internal sealed class HeapCompactor
     /// <summary>The total of allocated bytes before which no compaction can be due.</summary>
     private long _measuresAt;
 
-    /// <summary>The size that the heap should keep to. The runtime's limit may be higher, for the holes that a compaction leaves.</summary>
+    /// <summary>
+    /// The size that the heap should keep to. The runtime's limit may be higher, for the fragmentation that a compaction leaves.
+    /// </summary>
     public long Limit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
@@ -38,7 +40,7 @@ internal sealed class HeapCompactor
     /// before the next pause.
     /// </summary>
     /// <param name="leastBytes">The least memory that the heap has had since it was last compacted.</param>
-    public static long ThresholdOf(long leastBytes, long limit) => limit - Math.Min(limit / RoomDivisor, (limit - leastBytes) / 2);
+    public static long ThresholdOf(long leastBytes, long limit) => limit - Math.Min(limit / HeadroomDivisor, (limit - leastBytes) / 2);
 
     /// <summary>Costs a few nanoseconds, unless much has been allocated since the heap was last measured.</summary>
     public void CompactIfDue()

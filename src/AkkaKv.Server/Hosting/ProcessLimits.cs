@@ -24,7 +24,8 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
     /// would refuse writes only at its hard limit, and a cache would never evict.
     /// </summary>
     private long DataBytes => ContainerBytes > 0
-        ? Math.Min(ContainerBytes * 3 / 5, HeapTable.DataBytesMaxIn(Math.Max(ContainerBytes * 3 / 4, HeapBytes - HeapTable.HoleBytes)))
+        ? Math.Min(
+            ContainerBytes * 3 / 5, HeapTable.DataBytesMaxIn(Math.Max(ContainerBytes * 3 / 4, HeapBytes - HeapTable.FragmentationBytes)))
         : Math.Min(HeapBytes * 2 / 3, HeapTable.DataBytesMaxIn(HeapBytes));
 
     /// <summary>The limit for data that consists of large collections.</summary>

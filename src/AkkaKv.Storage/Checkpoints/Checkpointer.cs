@@ -81,7 +81,7 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
     /// Returns true if the next entries could make more keys dirty than the reserve covers, as EXPIRE does without adding data. Applying
     /// then waits until the reserve has grown. If it cannot grow, applying continues, because only deletions help.
     /// </summary>
-    public bool MustApplyingWait(KeyValueState state) => !budget.HasRoomToApply(state.Size) && CanReserveGrow(state);
+    public bool MustApplyingWait(KeyValueState state) => !budget.HasSpaceToApply(state.Size) && CanReserveGrow(state);
 
     private bool CanReserveGrow(KeyValueState state) =>
         budget.Room != DiskRoom.Short || budget.AwaitsReaders || (Failures < FailuresMax && (IsBusy || CanFreeSpace(state)));
@@ -89,8 +89,8 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
     /// <summary>Copies leave the margin of the reserve, or half of what remains, because their keys stay dirty after a failure.</summary>
     private CleaningLimits LimitsFor(StateSize size)
     {
-        var spare = budget.ReservedBytes - size.DirtyBytes;
-        var affordable = Math.Max(spare / 2, spare - options.CheckpointMarginBytes);
+        var unused = budget.ReservedBytes - size.DirtyBytes;
+        var affordable = Math.Max(unused / 2, unused - options.CheckpointMarginBytes);
         var copiedBytesMax = Math.Min((2L * options.DataFileBytes) + (size.Bytes / CopiedDivisor), affordable);
         return new CleaningLimits(options.DataFileBytes, copiedBytesMax, IsSpaceLow(size) || _shrinksBelowBytes > 0);
     }

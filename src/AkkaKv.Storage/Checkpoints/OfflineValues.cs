@@ -45,7 +45,7 @@ internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
     /// <exception cref="IOException">The temporary file cannot be written.</exception>
     public void LimitMemory(KeyValueState state)
     {
-        if (!state.IsTiered || (state.Tiers is var tiers && tiers.SeparableBytes - tiers.SavedBytes <= ResidentBytesMax)) return;
+        if (!state.IsTiered || (state.Tiers is var tiers && tiers.OffloadableBytes - tiers.SavedBytes <= ResidentBytesMax)) return;
         state.Residency ??= new Residency(state, Store);
         foreach (var (database, table) in state.Tables)
         {

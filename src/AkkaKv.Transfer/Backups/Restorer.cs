@@ -109,7 +109,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         var memory = StoreMemory.Parse(connection.Execute("INFO", "memory"));
         var (used, max, setting) = (memory.Used, memory.Max, memory.Setting);
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
-        if (max == 0 || used + needed <= StagingRoom.MaxForRestore(max, used))
+        if (max == 0 || used + needed <= StagingLimits.MaxForRestore(max, used))
             return;
         throw new StoreUnchangedException(needed > max
             ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but {setting} is {TextFormat.Bytes(max)}. "

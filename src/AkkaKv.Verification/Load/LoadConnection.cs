@@ -15,7 +15,7 @@ internal sealed class LoadConnection : ILoadClient, IDisposable
     public const string ClosedProblem = "The connection was closed";
 
     private const int ErrorBytesShown = 160;
-    private const int SpareBytes = 4096;
+    private const int MarginBytes = 4096;
 
     private readonly LoadWorker _worker;
     private readonly ClusterLoadClient? _owner;
@@ -212,8 +212,8 @@ internal sealed class LoadConnection : ILoadClient, IDisposable
     /// <summary>Moves an incomplete reply to the start of this connection's buffer, and ensures free space after it.</summary>
     private void BufferIncomplete(ReadOnlySpan<byte> remaining)
     {
-        if (!remaining.IsEmpty && _unread.Length < remaining.Length + SpareBytes)
-            _unread = new byte[Math.Max(remaining.Length, _wire.RequestBytesMax) + SpareBytes];
+        if (!remaining.IsEmpty && _unread.Length < remaining.Length + MarginBytes)
+            _unread = new byte[Math.Max(remaining.Length, _wire.RequestBytesMax) + MarginBytes];
         remaining.CopyTo(_unread);
         _unreadBytes = remaining.Length;
     }

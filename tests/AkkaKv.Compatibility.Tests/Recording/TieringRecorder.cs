@@ -28,7 +28,7 @@ internal static class TieringRecorder
             UseCollections(client);
             Import(release, cluster);
             client.Require("FLUSHALL");
-            FillTheFloor(client);
+            FillTheMemory(client);
             RecordingWorkload.Fill(client, "cold");
             client.Require("SET", "external", "<external>".PadRight(1000));
             FixtureRecorder.Describe(fixture, client);
@@ -112,7 +112,7 @@ internal static class TieringRecorder
     }
 
     /// <summary>A list of more than a megabyte cannot be cold, nor can a hash with an expiring field.</summary>
-    private static void FillTheFloor(RawClient client)
+    private static void FillTheMemory(RawClient client)
     {
         var lists = ForAll("EVAL redis.call('RPUSH',KEYS[1],string.rep('v',550000),string.rep('w',550000)) 1 #")[..12];
         Expect(client, "OOM command not allowed", lists);

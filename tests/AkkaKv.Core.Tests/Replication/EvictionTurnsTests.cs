@@ -13,15 +13,15 @@ public sealed class EvictionTurnsTests
     [Fact]
     public void Sessions_yield_to_a_waiting_one_that_has_gone_longer_without_a_write()
     {
-        foreach (var session in (long[])[1, 2, 3]) _turns.OnRoomUsed(session);
+        foreach (var session in (long[])[1, 2, 3]) _turns.OnDataAdded(session);
         Assert.Equal([1, 2, 3, 4], MaySend);
 
         _turns.OnTurnedAway(3);
         _turns.OnTurnedAway(2);
         Assert.Equal([1, 2, 4], MaySend);
 
-        _turns.OnRoomUsed(1);
-        _turns.OnRoomUsed(2);
+        _turns.OnDataAdded(1);
+        _turns.OnDataAdded(2);
         Assert.Equal([3, 4], MaySend);
     }
 
@@ -29,7 +29,7 @@ public sealed class EvictionTurnsTests
     public void Turn_that_is_not_used_ends_but_only_while_there_is_room()
     {
         var now = default(Instant);
-        _turns.OnRoomUsed(1);
+        _turns.OnDataAdded(1);
         _turns.OnTurnedAway(2);
 
         _turns.Advance(hasRoom: false, now);

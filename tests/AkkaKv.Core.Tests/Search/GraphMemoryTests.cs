@@ -69,7 +69,7 @@ public sealed class GraphMemoryTests
         Assert.InRange(_disk.Recall(), 0.9, 1);
 
         _disk.Open();
-        _disk.Graph.RoomBytes = 10_000;
+        _disk.Graph.SurplusBytesMax = 10_000;
         _disk.CatchUp();
         Assert.Equal(1_800, _disk.Graph.Version!.Graph.IdCount);
     }

@@ -133,7 +133,7 @@ public sealed class IndexMaintenanceTests
         foreach (var key in keys) store.Do($"HSET {key} w {new string('x', 100_000)}");
         Assert.True(store.IsOffThread("DEL k1"));
 
-        (indexes.Room, indexes.Workspace.BytesMax) = (new IndexRoom(New: 0, All: 1_000_000), 32_000_000);
+        (indexes.MemoryLimits, indexes.Workspace.BytesMax) = (new IndexMemoryLimits(New: 0, All: 1_000_000), 32_000_000);
         indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
         store.Log.State.ReplayedUpTo = LogIndex.End; // Otherwise the same entry builds the discarded indexes again.
         store.Do(["DEL", .. keys[1..]]);
@@ -151,7 +151,7 @@ public sealed class IndexMaintenanceTests
         var (indexes, empty) = (store.Log.State.Indexes, store.Log.State.Indexes.MemoryBytes);
         for (var i = 0; i < 100; i++) store.Do($"HSET k{i} t tag{i}");
         store.Settle();
-        indexes.Room = new IndexRoom(New: 0, All: empty + ((indexes.MemoryBytes - empty) / 4));
+        indexes.MemoryLimits = new IndexMemoryLimits(New: 0, All: empty + ((indexes.MemoryBytes - empty) / 4));
         indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
         store.Do("DEL k0");
 
@@ -159,7 +159,7 @@ public sealed class IndexMaintenanceTests
             "EVAL", "local n = 0 for i = 0, 9 do n = n + redis.call('FT.SEARCH', 'i' .. i, '*', 'LIMIT', 0, 0)[1] end return n", "0");
 
         Assert.Equal("990", total);
-        Assert.InRange(indexes.MemoryBytes, empty + 1, indexes.Room.All);
+        Assert.InRange(indexes.MemoryBytes, empty + 1, indexes.MemoryLimits.All);
     }
 
     /// <summary>Fifty fields make the index a hundred times as large as the data.</summary>
@@ -171,7 +171,7 @@ public sealed class IndexMaintenanceTests
         var stores = new[] { Heap, long.MaxValue }.Select(room =>
         {
             var store = new SearchStore($"FT.CREATE i SCHEMA {string.Join(' ', fields)}");
-            store.Log.State.Indexes.Room = new IndexRoom(room, room) { Rebuilt = room / 4 * 3, Ceiling = Heap };
+            store.Log.State.Indexes.MemoryLimits = new IndexMemoryLimits(room, room) { Rebuilt = room / 4 * 3, Ceiling = Heap };
             store.Settle();
             for (var i = 0; i < 400; i++) store.Do($"HSET k{i} t {new string('x', 512)}");
             return store;
@@ -189,7 +189,7 @@ public sealed class IndexMaintenanceTests
     public void Lost_index_is_listed_as_being_built_and_can_be_dropped_with_its_documents()
     {
         var store = Filled(10_000, Create, "HSET invalid n word");
-        store.Log.State.Indexes.Room = new IndexRoom(New: 0, All: 0);
+        store.Log.State.Indexes.MemoryLimits = new IndexMemoryLimits(New: 0, All: 0);
         store.Do("DEL k1");
         store.Settle();
 
@@ -244,7 +244,7 @@ public sealed class IndexMaintenanceTests
             "local function ok(i) return redis.pcall('FT.SEARCH', i, '*').err and 0 or 1 end return {ok(ARGV[1]), ok('i')}";
         var store = Filled(200, Create, Create.Replace(" i ", " j ", StringComparison.Ordinal));
         var state = store.Log.State;
-        state.Indexes.Room = IndexRoom.Unlimited with { Ceiling = state.DataBytes - (state.Indexes.MemoryBytes / 4) };
+        state.Indexes.MemoryLimits = IndexMemoryLimits.Unlimited with { Ceiling = state.DataBytes - (state.Indexes.MemoryBytes / 4) };
         store.Settle();
 
         Assert.Equal(("[1, 0]", "[1, 1]"), (store.Log.Do("EVAL", Script, "1", "k", "j"), store.Log.Do("EVAL", Script, "1", "k", "i")));
@@ -263,17 +263,17 @@ public sealed class IndexMaintenanceTests
     {
         var store = Filled(10_000);
         var (indexes, before) = (store.Log.State.Indexes, store.Log.State.MemoryBytes);
-        indexes.Room = new IndexRoom(New: 100_000, All: 2_000_000);
+        indexes.MemoryLimits = new IndexMemoryLimits(New: 100_000, All: 2_000_000);
         store.Do(Create);
         store.Settle();
         Assert.InRange(indexes.MemoryBytes, 100_000, 2_000_000);
         Assert.Contains("OOM failure", store.Read("FT.INFO i"));
 
-        indexes.Room = IndexRoom.Unlimited;
+        indexes.MemoryLimits = IndexMemoryLimits.Unlimited;
         store.Settle();
         Assert.InRange(store.Log.State.MemoryBytes - before, 500_000, 1_000_000);
 
-        indexes.Room = new IndexRoom(New: 0, All: 0);
+        indexes.MemoryLimits = new IndexMemoryLimits(New: 0, All: 0);
         store.Do("DEL k1");
         store.Settle();
         Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 5_000, store.Read(Count)));

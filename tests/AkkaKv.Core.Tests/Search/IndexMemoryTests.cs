@@ -103,7 +103,7 @@ public sealed class IndexMemoryTests
         Assert.Equal((false, "[10]"), (store.IsOffThread("SET other 1"), store.Read(Count)));
         Assert.InRange(heap.UsedOf(HeapShare.Indexing), 250_000, 400_000);
         store.Settle();
-        Assert.Equal(indexes.Workspace.SpareBytes, heap.UsedOf(HeapShare.Indexing));
+        Assert.Equal(indexes.Workspace.PooledBytes, heap.UsedOf(HeapShare.Indexing));
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class IndexMemoryTests
         store.Do($"FT.CREATE i SCHEMA {string.Join(' ', Enumerable.Range(0, 20).Select(static i => $"t AS t{i} TAG"))}");
         foreach (var key in Keys(100)) store.Do($"HSET {key} t {new string('x', 1_000)}");
         var state = store.Log.State;
-        state.Indexes.Room = IndexRoom.Unlimited with { Ceiling = state.DataBytes - 10_000 };
+        state.Indexes.MemoryLimits = IndexMemoryLimits.Unlimited with { Ceiling = state.DataBytes - 10_000 };
         store.Settle();
 
         Assert.StartsWith(reply, store.Do(Count).Replace('[', '{'));

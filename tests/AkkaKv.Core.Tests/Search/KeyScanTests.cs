@@ -48,12 +48,12 @@ public sealed class KeyScanTests
         var restarted = new SearchStore(store.Log.Copy());
         var indexes = restarted.Log.State.Indexes;
         indexes.Workspace.BytesMax = 500_000;
-        indexes.Room = IndexRoom.Unlimited with { Rebuilt = store.Log.State.Indexes.MemoryBytes * 55 / 100 };
+        indexes.MemoryLimits = IndexMemoryLimits.Unlimited with { Rebuilt = store.Log.State.Indexes.MemoryBytes * 55 / 100 };
 
         restarted.Settle();
         Assert.Equal((5, true), (indexes.Catalog.All.Count(static listed => listed.Index.IsBuilt), indexes.LacksMemory));
 
-        indexes.Room = IndexRoom.Unlimited;
+        indexes.MemoryLimits = IndexMemoryLimits.Unlimited;
         restarted.Settle();
         AssertSameIndexes(store, restarted);
     }
@@ -74,7 +74,7 @@ public sealed class KeyScanTests
         var restarted = new SearchStore(store.Log.Copy());
         var indexes = restarted.Log.State.Indexes;
         indexes.Workspace.BytesMax = workingBytes;
-        indexes.Room = IndexRoom.Unlimited with { Rebuilt = store.Log.State.Indexes.MemoryBytes / 8 };
+        indexes.MemoryLimits = IndexMemoryLimits.Unlimited with { Rebuilt = store.Log.State.Indexes.MemoryBytes / 8 };
 
         restarted.Settle();
 

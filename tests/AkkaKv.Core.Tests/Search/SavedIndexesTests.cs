@@ -70,9 +70,9 @@ public sealed class SavedIndexesTests
     {
         var server = Saved(keys: 100);
         var length = server.Files.Contents.Values.Single().Length;
-        server.Step(spareBytes: -1);
+        server.Step(usableDiskBytes: -1);
         server.Now += SavedIndexes.RetryMilliseconds;
-        server.Step(spareBytes: length);
+        server.Step(usableDiskBytes: length);
 
         Assert.Empty(server.Files.Contents);
         Assert.Contains("disk is nearly full", Assert.Single(server.Lines));
@@ -173,7 +173,7 @@ public sealed class SavedIndexesTests
         var first = Saved(keys: 3_000);
         Run(first.Store, "HINCRBY k# n 1", from: 0, count: 3_000);
         var (server, room) = (first.Restarted(), first.Indexes.MemoryBytes * percent / 100);
-        (server.Indexes.Room, server.Indexes.Workspace.BytesMax) = (new IndexRoom(room, room), 200_000);
+        (server.Indexes.MemoryLimits, server.Indexes.Workspace.BytesMax) = (new IndexMemoryLimits(room, room), 200_000);
 
         Assert.Equal(isLoaded, server.Load());
         if (isQueriedInLog) Assert.Equal(first.Store.Do(Count), server.Store.Do(Count));
@@ -189,7 +189,7 @@ public sealed class SavedIndexesTests
     {
         var first = Saved(keys: 1_000);
         Run(first.Store, "DEL k#", from: 0, count: 400);
-        first.Indexes.Room = IndexRoom.Unlimited with { Ceiling = first.Store.Log.State.DataBytes + 1_000 };
+        first.Indexes.MemoryLimits = IndexMemoryLimits.Unlimited with { Ceiling = first.Store.Log.State.DataBytes + 1_000 };
         first.Store.Settle();
         var server = first.Restarted();
 

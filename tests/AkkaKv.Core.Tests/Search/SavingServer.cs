@@ -25,7 +25,7 @@ internal sealed class SavingServer
 
     public LiveIndex Index => Indexes.Catalog.Find("i"u8)!.Index;
 
-    public bool Step(long spareBytes = long.MaxValue) => _saved.Step(Store.Log.State, spareBytes);
+    public bool Step(long usableDiskBytes = long.MaxValue) => _saved.Step(Store.Log.State, usableDiskBytes);
 
     /// <summary>Runs a step after any pause has ended, and returns true if it began a file.</summary>
     public bool Saves()

@@ -203,7 +203,7 @@ public sealed class SlotMoveTests : IDisposable
         var heap = new HeapLimit((long)(heapPerData * target.MemoryBytes), CommandBytes: 1);
         var limits = default(MemoryLimits) with { Servers = new ServerLimits(maxMemory == 0 ? 0 : heap.DataBytes, 0, 0, heap) };
 
-        Assert.Equal(isFull, StagingRoom.IsFull(target, new MemoryUse(target, limits)));
+        Assert.Equal(isFull, StagingLimits.IsFull(target, new MemoryUse(target, limits)));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class IndexSaverTests
     [InlineData(DiskRoom.Low, 9_000L, -1)]
     [InlineData(DiskRoom.None, null, -1)]
     public void Files_get_only_the_megabytes_that_the_data_does_not_need(DiskRoom room, long? free, long spare) =>
-        Assert.Equal(spare, IndexSaver.SpareBytes(room, free << 20, dataBytes: 1_000 << 20) >> 20);
+        Assert.Equal(spare, IndexSaver.UsableDiskBytes(room, free << 20, dataBytes: 1_000 << 20) >> 20);
 
     [Fact]
     public void File_is_replaced_only_by_a_complete_one()

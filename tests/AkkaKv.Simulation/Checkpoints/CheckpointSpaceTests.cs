@@ -329,7 +329,7 @@ public sealed class CheckpointSpaceTests
     {
         var storage = _store.Storage;
         storage.Budget.State = (_store.State.Size, _store.State.AppliedIndex);
-        if (!storage.Budget.HasRoomToApply(_store.State.Size)) storage.CleanUp();
+        if (!storage.Budget.HasSpaceToApply(_store.State.Size)) storage.CleanUp();
         return _waits && storage.Checkpoints.MustApplyingWait(_store.State);
     }
 

@@ -175,7 +175,7 @@ internal static class MutantCatalog
         new("a stalled transfer never ends") { Rules = static (_, _) => new MutantRules { KeepsStalledTransfers = true } },
         new("writes do not wait for eviction") { Rules = static (_, _) => new MutantRules { OutrunsEviction = true } },
         new("only origins enforce the memory limit") { Rules = static (_, _) => new MutantRules { OmitsMemoryLimits = true } },
-        new("resident values evict cold keys") { Rules = static (_, _) => new MutantRules { EvictsAnyKeyForFloor = true } },
+        new("resident values evict cold keys") { Rules = static (_, _) => new MutantRules { EvictsAnyKeyForMemory = true } },
         new("any server switches tiering") { Rules = static (_, _) => new MutantRules { SwitchesTieringAtOnce = true } },
         new("an entry does not wait for a repair") { Rules = static (_, _) => new MutantRules { AppliesDespiteDamage = true } },
         new("servers do not take turns at eviction's room") { Rules = static (_, _) => new MutantRules { IgnoresTurns = true } },

@@ -82,9 +82,10 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
         }
     }
 
-    internal sealed class UsesOwnRoom(KeyValueState state) : MutantIndexes(state)
+    internal sealed class UsesOwnLimit(KeyValueState state) : MutantIndexes(state)
     {
-        public override bool TryComplete(LiveIndex index, long bytesMax, bool countsAll) => base.TryComplete(index, Room.All, countsAll);
+        public override bool TryComplete(LiveIndex index, long bytesMax, bool countsAll) =>
+            base.TryComplete(index, MemoryLimits.All, countsAll);
     }
 
     internal sealed class UsesOwnDocumentMemory(KeyValueState state) : MutantIndexes(state)

@@ -64,7 +64,7 @@ internal sealed class MutantRules : StoreRules
 
     public bool BatchesLargeCommands { get; init; }
 
-    public bool EvictsAnyKeyForFloor { get; init; }
+    public bool EvictsAnyKeyForMemory { get; init; }
 
     public bool AppliesDespiteDamage { get; init; }
 
@@ -170,7 +170,7 @@ internal sealed class MutantRules : StoreRules
 
     public override bool BeginsEntryWithLargeCommand => !BatchesLargeCommands;
 
-    public override bool DividesFloor => !EvictsAnyKeyForFloor;
+    public override bool SharesAlwaysResidentLimit => !EvictsAnyKeyForMemory;
 
     public override bool WaitsForRepair => !AppliesDespiteDamage;
 

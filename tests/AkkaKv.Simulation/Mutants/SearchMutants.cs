@@ -45,7 +45,7 @@ internal static class SearchMutants
         Of("a transaction's second query sees a later instant") with { OpensSecondQueryLate = true, FirstSeed = 4 },
         Of("a query in the log goes by its server's heap", Divergence, SearchWorkload.SmallHeapBytes) with
         {
-            Indexes = static state => new MutantIndexes.UsesOwnRoom(state),
+            Indexes = static state => new MutantIndexes.UsesOwnLimit(state),
         },
         new("a document is indexed with its server's own memory")
         {

@@ -27,7 +27,7 @@ internal static class HeapScenarios
         for (var write = 0; write < 4 * Keys; write++)
         {
             Write(driver, write);
-            RequireExcessAtMost(heap, HeapShare.OldVersions, heap.SpareClientBytes + (2 * ValueBytes));
+            RequireExcessAtMost(heap, HeapShare.OldVersions, heap.BorrowableClientBytes + (2 * ValueBytes));
         }
 
         if (driver.Servers[0].Replica!.Status.Snapshot.Value < Keys) throw new ScenarioFailedException("no snapshot was completed");

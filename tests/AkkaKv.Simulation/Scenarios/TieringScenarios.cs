@@ -21,7 +21,7 @@ internal static class TieringScenarios
     };
 
     /// <summary>Hashes with expiring fields, which cannot be cold, are newer than all other keys and exceed the memory.</summary>
-    public static void ResidentValuesFillTheFloor(ScenarioDriver driver)
+    public static void ResidentValuesFillTheMemory(ScenarioDriver driver)
     {
         Fill(driver);
         for (var key = 0; key < Keys / 4; key++)

@@ -26,7 +26,7 @@ internal sealed class SimulatedIndexFiles(SearchWorkload workload)
         if (++_steps % StepsPerDamage == 0 && _files.Contents.Values.FirstOrDefault() is { } file) file[_steps % file.Length] ^= 1;
 
         var state = server.Replica!.State;
-        if (_steps % 3 != 0) _process.Saved!.Step(state, spareBytes: long.MaxValue);
+        if (_steps % 3 != 0) _process.Saved!.Step(state, usableDiskBytes: long.MaxValue);
         foreach (var (_, index, _) in state.Indexes.Catalog.All)
         {
             if (index.Building is not { Loaded: { } loaded } build) continue;

@@ -18,8 +18,8 @@ internal sealed class RequestAdmission(
     /// <summary>The number of servers, whose clients may all write at the same time.</summary>
     private int _servers = 1;
 
-    /// <summary>The <see cref="MemoryUse.RoomBeforeWaiting"/> after the last entries; null if no request waits for eviction.</summary>
-    private long? _room;
+    /// <summary>The <see cref="MemoryUse.BytesBeforeWaiting"/> after the last entries; null if no request waits for eviction.</summary>
+    private long? _bytesBeforeWaiting;
 
     /// <summary>When the queues were last searched for withdrawn requests.</summary>
     private Instant _searchedAt = Instant.LongAgo;
@@ -44,7 +44,7 @@ internal sealed class RequestAdmission(
         {
             var now = clock.Now;
             var use = memory.UseAt(State, now);
-            if (use.Max > 0 && State.Staging.IsRestoring) return StagingRoom.RefusesWrites(State, use);
+            if (use.Max > 0 && State.Staging.IsRestoring) return StagingLimits.RefusesWrites(State, use);
             if (use.Pressure == MemoryPressure.Full) return true;
             if (IsEnforced || use.Max == 0 || use.Evicts) return false;
 
@@ -63,8 +63,8 @@ internal sealed class RequestAdmission(
     /// <summary>
     /// True if eviction has left room beside the requests in flight. The next request may exceed it, so that any size fits.
     /// </summary>
-    private bool MaySend => _room is not { } room
-        || (forwarder.OrdinaryBytes * (IsEnforced ? 1 : _servers) <= room && (forwarder.HasTurn || !rules.WaitsForTurn));
+    private bool MaySend => _bytesBeforeWaiting is not { } freeBytes
+        || (forwarder.OrdinaryBytes * (IsEnforced ? 1 : _servers) <= freeBytes && (forwarder.HasTurn || !rules.WaitsForTurn));
 
     public void OnRoster(Roster roster)
     {
@@ -90,8 +90,8 @@ internal sealed class RequestAdmission(
     {
         var serviceTime = applier.ServiceClock.At(now);
         DropWithdrawn(now);
-        if (!applier.IsBusy) _room = RoomAt(now);
-        forwarder.Turns.Advance(hasRoom: _room is not < 0, serviceTime);
+        if (!applier.IsBusy) _bytesBeforeWaiting = BytesBeforeWaitingAt(now);
+        forwarder.Turns.Advance(hasRoom: _bytesBeforeWaiting is not < 0, serviceTime);
         while (forwarder.LargeCommands.TryBegin(State, serviceTime, out var request)) Resubmit(request, wasTurnedAway: false, refusal);
         while (forwarder.TryTakeUnexecuted(out var request, out var wasTurnedAway)) Resubmit(request, wasTurnedAway, refusal);
         if (_waiting.Count == 0 || applier.IsBusy) return;
@@ -132,12 +132,12 @@ internal sealed class RequestAdmission(
         return (killed + RefuseWaiting(match, ReplyStatus.Killed), sent);
     }
 
-    private long? RoomAt(Instant now)
+    private long? BytesBeforeWaitingAt(Instant now)
     {
         if (memory.UseAt(State, now) is not { Max: > 0, Evicts: true } use) return null;
 
         // What cannot be evicted may not lag, because it would exceed the limit for good.
-        return IsEnforced ? use.RoomBeforeWaiting : Math.Min(use.RoomBeforeWaiting, use.Max - use.UnevictableBytes);
+        return IsEnforced ? use.BytesBeforeWaiting : Math.Min(use.BytesBeforeWaiting, use.Max - use.UnevictableBytes);
     }
 
     /// <summary>Admits a request that has been admitted before, and goes ahead of new ones if it must wait.</summary>
@@ -182,7 +182,7 @@ internal sealed class RequestAdmission(
 
         // The log refuses the commands of a batch one by one, so that the deletions among them work.
         var isRefused = (IsOutOfMemory && (!IsEnforced || request.Count == 1))
-            || (StagingRoom.IsFull(State, use) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging));
+            || (StagingLimits.IsFull(State, use) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging));
         return isRefused && Any(request, MemoryDemand.CreatesData);
     }
 

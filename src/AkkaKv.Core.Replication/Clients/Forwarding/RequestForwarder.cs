@@ -60,7 +60,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
     /// <summary>Called before a client gets the result of its request, which may be in the middle of an entry.</summary>
     public Action? OnReplying { get; set; }
 
-    /// <summary>True unless this server must leave the room that eviction makes to another.</summary>
+    /// <summary>True unless this server must leave the memory that eviction frees to another.</summary>
     public bool HasTurn => Turns.MaySend(_session);
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
@@ -254,9 +254,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
         }
     }
 
-    public void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway)
+    public void OnEvictionDemand(long sessionId, bool hasAddedData, bool wasTurnedAway)
     {
-        if (hasUsedRoom) Turns.OnRoomUsed(sessionId);
+        if (hasAddedData) Turns.OnDataAdded(sessionId);
         if (wasTurnedAway) Turns.OnTurnedAway(sessionId);
     }
 

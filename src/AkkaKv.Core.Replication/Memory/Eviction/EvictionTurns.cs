@@ -1,9 +1,9 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Shares the room that eviction makes between the servers (rule R23): a server yields to one that the log has turned away, if that one has
-/// gone longer without a write. Otherwise the clients nearest to the leader would take all room. Every server derives the order from the
-/// log, and follows it by itself.
+/// Shares the memory that eviction frees between the servers (rule R23): a server yields to one that the log has turned away, if that one
+/// has gone longer without a write. Otherwise the clients nearest to the leader would take all of it. Every server derives the order from
+/// the log, and follows it by itself.
 /// </summary>
 /// <param name="turnMax">How long a server may leave its turn unused, as one that has failed does.</param>
 internal sealed class EvictionTurns(TimeSpan turnMax)
@@ -27,7 +27,7 @@ internal sealed class EvictionTurns(TimeSpan turnMax)
     }
 
     /// <summary>Notes that a session has executed a command which would wait if there were no room.</summary>
-    public void OnRoomUsed(long session)
+    public void OnDataAdded(long session)
     {
         var index = IndexOf(session);
         if (index >= 0 && _order[index].IsWaiting) TurnEnd = Instant.Never;
@@ -38,7 +38,7 @@ internal sealed class EvictionTurns(TimeSpan turnMax)
     /// <summary>Begins a turn if there is room, and ends one that has lasted too long.</summary>
     public void Advance(bool hasRoom, Instant now)
     {
-        if (TurnEnd <= now) OnRoomUsed(_order[FirstWaiting].Session);
+        if (TurnEnd <= now) OnDataAdded(_order[FirstWaiting].Session);
         if (_order.Count > Limits.ReplicasMax) _order.RemoveAt(0); // Sessions end when their servers restart.
         TurnEnd = hasRoom && FirstWaiting >= 0 ? Instant.Min(TurnEnd, now + turnMax) : Instant.Never;
     }

@@ -10,10 +10,10 @@ internal sealed class KeyEvictor(long seed)
 {
     private const int SampleMin = 32;
 
-    /// <summary>A sample for the floor also estimates the sizes of its two parts, which takes more keys.</summary>
-    private const int FloorSampleMin = 512;
+    /// <summary>A sample of the always-resident data also estimates the sizes of its two parts, which takes more keys.</summary>
+    private const int AlwaysResidentSampleMin = 512;
 
-    /// <summary>Keys above the floor's limit divided by this number, or above the size, can fill it and still be in no sample.</summary>
+    /// <summary>Keys above the memory's limit divided by this number, or above the size, can fill it and be in no sample.</summary>
     private const int RareDivisor = 4096, RareBytesMax = 128 * 1024;
 
     /// <summary>The limit divided by this number is evicted beyond the need, so that not every entry has to remove something.</summary>
@@ -21,8 +21,8 @@ internal sealed class KeyEvictor(long seed)
 
     private readonly EvictionSample _sample = new(seed);
 
-    /// <inheritdoc cref="StoreRules.DividesFloor"/>
-    public bool DividesFloor { get; init; } = true;
+    /// <inheritdoc cref="StoreRules.SharesAlwaysResidentLimit"/>
+    public bool SharesAlwaysResidentLimit { get; init; } = true;
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them.</summary>
     /// <param name="loggedBytes">The bytes of entries that are not applied yet.</param>
@@ -36,7 +36,7 @@ internal sealed class KeyEvictor(long seed)
         if (excess > 0 && TryChooseOversized(state, new MemoryLimit(max, use.Policy), into)) return;
 
         // While large collections count twice, evicting them frees twice their size; the next round finds what is left.
-        if (use is { FloorExcess: > 0, Evicts: true }) ChooseForFloor(state, use, into);
+        if (use is { AlwaysResidentExcess: > 0, Evicts: true }) ChooseAlwaysResident(state, use, into);
         else if (excess > 0) Choose(state, use.Policy, (max < use.UnweightedMax ? excess / 2 : excess) + (max / MarginDivisor) + 1, into);
     }
 
@@ -71,25 +71,26 @@ internal sealed class KeyEvictor(long seed)
     public static long BytesOf(KeyValueState state, Item item, int database) =>
         item.Memory.At(state.Features) + (database == 0 ? state.Derived.BytesOf(item) : 0);
 
-    /// <summary>Returns the part of <see cref="BytesOf"/> that counts toward the floor of a store with tiering.</summary>
-    public static long FloorBytesOf(KeyValueState state, Item item, int database) =>
-        BytesOf(state, item, database) - KeySize.SeparableBytesOf(item);
+    /// <summary>Returns the part of <see cref="BytesOf"/> that stays in memory in a store with tiering.</summary>
+    public static long AlwaysResidentBytesOf(KeyValueState state, Item item, int database) =>
+        BytesOf(state, item, database) - KeySize.OffloadableBytesOf(item);
 
     /// <summary>
-    /// Appends keys that bring the floor back to its limit (rule R38). A key whose value can be cold frees only its stub, so a few resident
-    /// values would displace all such keys. The two kinds therefore do not compete: the one that has more than half of the room gives way.
+    /// Appends keys that bring the always-resident data back to its limit (rule R38). A key whose value can be cold frees only its stub, so
+    /// a few resident values would displace all such keys. The two kinds therefore do not compete: the one that has more than half of the
+    /// limit gives way.
     /// </summary>
-    private void ChooseForFloor(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
+    private void ChooseAlwaysResident(KeyValueState state, in MemoryUse use, List<(Item Item, int Database)> into)
     {
-        var max = use.Floor.Max;
-        var bytes = (max < use.UnweightedFloorMax ? use.FloorExcess / 2 : use.FloorExcess) + (max / MarginDivisor);
+        var max = use.AlwaysResident.Max;
+        var bytes = (use.AlwaysResidentExcess / (max < use.UnweightedAlwaysResidentMax ? 2 : 1)) + (max / MarginDivisor);
         var rareBytes = Math.Min(max / RareDivisor, RareBytesMax);
-        _sample.Draw(state, use.Policy, bytes, max + use.FloorExcess, FloorSampleMin, isUniform: true);
+        _sample.Draw(state, use.Policy, bytes, max + use.AlwaysResidentExcess, AlwaysResidentSampleMin, isUniform: true);
         var keysPerSample = (double)EvictionSample.CandidatesIn(state, use.Policy) / Math.Max(1, _sample.Count);
         var (stubs, resident) = (0.0, 0.0);
         _sample.Filter(state, (item, database) =>
         {
-            if (DataFileFormat.IsSeparate(item)) stubs += keysPerSample * FloorBytesOf(state, item, database);
+            if (DataFileFormat.IsSeparate(item)) stubs += keysPerSample * AlwaysResidentBytesOf(state, item, database);
             else if (item.Location.Address.IsObject && item.Memory.Bytes > rareBytes) return false; // All of these are added below.
             else resident += keysPerSample * BytesOf(state, item, database);
             return true;
@@ -105,8 +106,8 @@ internal sealed class KeyEvictor(long seed)
             }
         }
 
-        var evictsStubs = resident <= Math.Max(0, stubs + resident - use.FloorExcess) / 2;
-        if (DividesFloor) _sample.Filter(state, (item, _) => DataFileFormat.IsSeparate(item) == evictsStubs);
-        _sample.Take(state, bytes, FloorBytesOf, into);
+        var evictsStubs = resident <= Math.Max(0, stubs + resident - use.AlwaysResidentExcess) / 2;
+        if (SharesAlwaysResidentLimit) _sample.Filter(state, (item, _) => DataFileFormat.IsSeparate(item) == evictsStubs);
+        _sample.Take(state, bytes, AlwaysResidentBytesOf, into);
     }
 }

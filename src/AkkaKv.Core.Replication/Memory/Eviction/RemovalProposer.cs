@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class RemovalProposer(
     StoreRules rules, ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready, long seed)
 {
-    private readonly KeyEvictor _evictor = new(seed) { DividesFloor = rules.DividesFloor };
+    private readonly KeyEvictor _evictor = new(seed) { SharesAlwaysResidentLimit = rules.SharesAlwaysResidentLimit };
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
 

@@ -91,7 +91,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public LoadBudget Loads { get; private init; } = databases.Loads;
 
     /// <summary>The most that the heaps have for the changes and the reply of the current command.</summary>
-    public long CommandBytesMax => Math.Min(Allowance.CommandBytes, ServerLimits.FigureMax) + Loads.SpareBytes;
+    public long CommandBytesMax => Math.Min(Allowance.CommandBytes, ServerLimits.FigureMax) + Loads.LoadReserveBytes;
 
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }

@@ -12,7 +12,7 @@ internal readonly record struct Lineage(Item? Origin, long CopiedBytes);
 /// </summary>
 internal sealed class UndoLog(BlockReclaimer reclaimer)
 {
-    /// <summary>The memory of a <see cref="Change"/>, and of the hole that its old block leaves.</summary>
+    /// <summary>The memory of a <see cref="Change"/>, and of the free block that its old item leaves.</summary>
     public const int ChangeBytes = 20;
 
     /// <summary>The memory of an entry of <see cref="_created"/>, with the spare capacity of the dictionary.</summary>

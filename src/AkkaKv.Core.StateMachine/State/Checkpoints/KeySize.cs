@@ -4,8 +4,8 @@ namespace AkkaKv.Core.State;
 /// <param name="Bytes">The sum of the keys' <see cref="Item.SnapshotBytes"/>.</param>
 /// <param name="LargeBytes">The part of that in values that are <see cref="IsLarge"/>.</param>
 /// <param name="LongStringBytes">The part of that which is neither in large values nor in records.</param>
-/// <param name="SeparableBytes">The memory that stubs would save in place of all separate values. It is the same on all replicas.</param>
-internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes, long LongStringBytes, long SeparableBytes)
+/// <param name="OffloadableBytes">The memory that stubs would save in place of all separate values. It is the same on all replicas.</param>
+internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes, long LongStringBytes, long OffloadableBytes)
 {
     /// <summary>The longest string that is not <see cref="IsLarge"/>. An ordinary entry changes few of these.</summary>
     private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
@@ -13,11 +13,11 @@ internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes,
     public static KeySize Of(Item item)
     {
         var (bytes, isLarge) = (item.SnapshotBytes, IsLarge(item));
-        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, SeparableBytesOf(item));
+        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, OffloadableBytesOf(item));
     }
 
     /// <summary>Returns 0 for a key that always stays in memory with its value.</summary>
-    public static long SeparableBytesOf(Item item) => DataFileFormat.IsSeparate(item) ? StubTable.SavedBy(item) : 0;
+    public static long OffloadableBytesOf(Item item) => DataFileFormat.IsSeparate(item) ? StubTable.SavedBy(item) : 0;
 
     /// <summary>Returns true for a value of any size that a cheap command can change, after which all of it must be written.</summary>
     public static bool IsLarge(Item item) =>
@@ -25,5 +25,5 @@ internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes,
 
     public KeySize Plus(in KeySize other, int sign) => new(
         Count + (sign * other.Count), Bytes + (sign * other.Bytes), LargeBytes + (sign * other.LargeBytes),
-        LongStringBytes + (sign * other.LongStringBytes), SeparableBytes + (sign * other.SeparableBytes));
+        LongStringBytes + (sign * other.LongStringBytes), OffloadableBytes + (sign * other.OffloadableBytes));
 }

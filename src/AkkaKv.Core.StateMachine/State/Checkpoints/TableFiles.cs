@@ -3,7 +3,7 @@ namespace AkkaKv.Core.State;
 /// <summary>
 /// Knows for each key of one <see cref="KeyTable"/> which data file has its current version (rule R37). Every key is in exactly one
 /// <see cref="KeyGroup"/>: that of a file, the dirty keys, or one that a <see cref="TableCapture"/> is moving into new files. A write moves
-/// its key to the dirty ones. This is local state, except for <see cref="SeparableBytes"/>, on which replies depend.
+/// its key to the dirty ones. This is local state, except for <see cref="OffloadableBytes"/>, on which replies depend.
 /// </summary>
 /// <remarks>
 /// The writer and a capture's reader both change places, under <see cref="Gate"/>. The writer takes a key out of its group before it
@@ -33,10 +33,10 @@ internal sealed class TableFiles
     public StateSize Size => new(
         _all.Bytes, _dirty.Bytes, _all.Size.LargeBytes, _dirty.Size.LargeBytes, _all.Size.LongStringBytes - _dirty.Size.LongStringBytes);
 
-    /// <inheritdoc cref="KeySize.SeparableBytes"/>
-    public long SeparableBytes => _all.Size.SeparableBytes;
+    /// <inheritdoc cref="KeySize.OffloadableBytes"/>
+    public long OffloadableBytes => _all.Size.OffloadableBytes;
 
-    public long DirtySeparableBytes => _dirty.Size.SeparableBytes;
+    public long DirtyOffloadableBytes => _dirty.Size.OffloadableBytes;
 
     /// <summary>Returns the groups that have a file. For any thread.</summary>
     public List<FileGroup> ListFiles()

@@ -160,7 +160,7 @@ internal sealed class Databases
     /// <summary>Creates an empty table for one of these databases.</summary>
     public KeyTable CreateTable() => new(_hash);
 
-    /// <summary>Moves about this many bytes of records into holes, and returns the rest of the budget.</summary>
+    /// <summary>Moves about this many bytes of records into free blocks, and returns the rest of the budget.</summary>
     public long Compact(long budget)
     {
         foreach (var keyspace in _keyspaces)

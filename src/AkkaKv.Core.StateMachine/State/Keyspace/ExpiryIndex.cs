@@ -25,11 +25,11 @@ internal sealed class ExpiryIndex(SlabHeap items)
     /// <summary>The memory of the keys of <see cref="Count"/>.</summary>
     public MemoryEstimate Memory { get; private set; }
 
-    /// <summary>The <see cref="KeySize.SeparableBytes"/> of the keys of <see cref="Count"/>.</summary>
-    public long SeparableBytes { get; private set; }
+    /// <summary>The <see cref="KeySize.OffloadableBytes"/> of the keys of <see cref="Count"/>.</summary>
+    public long OffloadableBytes { get; private set; }
 
     /// <summary>The part of that in locks.</summary>
-    public long LockSeparableBytes { get; private set; }
+    public long LockOffloadableBytes { get; private set; }
 
     /// <summary>The number of locks among <see cref="Count"/>.</summary>
     public int LockCount { get; private set; }
@@ -117,8 +117,8 @@ internal sealed class ExpiryIndex(SlabHeap items)
         if (item is null || item.ExpireAt == Item.NoExpiry) return;
         var memory = change * item.Memory;
         (Count, Memory) = (Count + change, Memory + memory);
-        SeparableBytes += change * KeySize.SeparableBytesOf(item);
-        if (item.IsLock) LockSeparableBytes += change * KeySize.SeparableBytesOf(item);
+        OffloadableBytes += change * KeySize.OffloadableBytesOf(item);
+        if (item.IsLock) LockOffloadableBytes += change * KeySize.OffloadableBytesOf(item);
         if (item.IsLock) (LockCount, LockMemory) = (LockCount + change, LockMemory + memory);
         _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }

@@ -93,8 +93,8 @@ internal sealed class KeyTable
     /// <summary>The part of <see cref="ItemMemory"/> that is in collections which are no records, and so in many small objects.</summary>
     public long LargeCollectionBytes { get; private set; }
 
-    /// <summary>The <see cref="KeySize.SeparableBytes"/> of these collections.</summary>
-    public long SeparableCollectionBytes { get; private set; }
+    /// <summary>The <see cref="KeySize.OffloadableBytes"/> of these collections.</summary>
+    public long OffloadableCollectionBytes { get; private set; }
 
     public static bool IsLargeCollection(Item item) => item.Location.Address.IsObject && item.Type != ItemType.String;
 
@@ -297,7 +297,7 @@ internal sealed class KeyTable
         if (item.Location.Address.IsObject) OnObjectChanged(item, sign * memory.Bytes, isLinked: sign > 0);
         if (!IsLargeCollection(item)) return;
         LargeCollectionBytes += memory.Bytes;
-        SeparableCollectionBytes += sign * KeySize.SeparableBytesOf(item);
+        OffloadableCollectionBytes += sign * KeySize.OffloadableBytesOf(item);
     }
 
     private void OnObjectChanged(Item item, long bytes, bool isLinked)

@@ -19,7 +19,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     private long _previousBytes;
 
     /// <summary>Set when a store that evicts keys executes a command that would wait if eviction were behind.</summary>
-    public bool HasUsedRoom { get; set; }
+    public bool HasAddedData { get; set; }
 
     /// <summary>The bytes of results that a session may record. They count as data, and must leave memory to the next command.</summary>
     public long SessionResultBytesMax => state.Parts.MemoryLimits.Published?.Value.Servers.Heap.CommandBytes / 4 ?? long.MaxValue;
@@ -50,7 +50,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var pressure = use.Pressure;
         var waits = mayWait && pressure == MemoryPressure.Evicting;
         if (waits && WaitsForEviction(command)) return false;
-        HasUsedRoom = HasUsedRoom || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
+        HasAddedData = HasAddedData || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
 
         ReleaseDeletedData(use);
         long? largeInputBytes = large is null ? null : x.InputBytes;
@@ -79,7 +79,8 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
     /// <summary>
     /// Below the hard limit, the memory of an ordinary command bounds its growth. That of a command with an undo log does not, because
-    /// copies and sparse values count as more than they allocate. A removal can grow only the floor: a short value is never cold.
+    /// copies and sparse values count as more than they allocate. A removal can grow only the always-resident data: a short value is never
+    /// cold.
     /// </summary>
     private static bool MayPassHardLimit(in OperationFrame command, bool isLarge, in MemoryUse use)
     {
@@ -89,7 +90,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         return isLarge || use.IsAtHardLimit || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
     }
 
-    /// <summary>The work is in proportion to the deletions, because each hole in a slab takes one record.</summary>
+    /// <summary>The work is in proportion to the deletions, because each free block in a slab takes one record.</summary>
     private void ReleaseDeletedData(in MemoryUse use)
     {
         var deletedBytes = Math.Max(context.Databases.Reclaimer.FreedBytes, _previousBytes - use.Bytes);
@@ -111,12 +112,14 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         else operation.Apply(ref x);
     }
 
-    /// <summary>Returns false if the command has grown the data or its floor too far. It is then rolled back, and has no reply.</summary>
+    /// <summary>
+    /// Returns false if the command has grown the data or its always-resident part too far. It is then rolled back, and has no reply.
+    /// </summary>
     private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, in MemoryUse use, ref Execution x)
     {
         var before = UnboundedBytes();
-        var separableBefore = use.IsTiered ? context.Databases.Tiers.SeparableBytes : 0;
-        var floorGrowthMax = use.FloorGrowthBytes;
+        var offloadableBefore = use.IsTiered ? context.Databases.Tiers.OffloadableBytes : 0;
+        var alwaysResidentGrowthMax = use.AlwaysResidentGrowthBytes;
         var replyStart = x.Reply.Length;
         var savepoint = context.Databases.BeginScope(x.Features);
         Apply(operation, large, ref x);
@@ -124,8 +127,10 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
         if (large is null && x.Budget.IsExceeded) x.Budget.RefuseAsTooLarge();
         var growth = UnboundedBytes() - before;
-        var hasFloorGrown = use.IsTiered && growth + separableBefore - context.Databases.Tiers.SeparableBytes > floorGrowthMax;
-        var hasGrown = !x.Budget.IsRefused && (hasFloorGrown || (growth > context.Allowance.GrowthBytes && !operation.OnlyRemoves));
+        var hasAlwaysResidentGrown = use.IsTiered
+            && growth + offloadableBefore - context.Databases.Tiers.OffloadableBytes > alwaysResidentGrowthMax;
+        var hasGrown = !x.Budget.IsRefused
+            && (hasAlwaysResidentGrown || (growth > context.Allowance.GrowthBytes && !operation.OnlyRemoves));
         context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
         if (hasGrown) x.Reply.Truncate(replyStart);
         x.Budget.BeginCommand(operation);

@@ -14,7 +14,7 @@ namespace AkkaKv.Core.State;
 /// <param name="LagBytes">How far the data of a cache may exceed its limit before writes wait for eviction.</param>
 /// <param name="FormerMax">
 /// The limit before it was lowered, which falls to the new one as keys are evicted. Writes continue meanwhile, because its excess over
-/// <see cref="MemoryUse.UnweightedFloorMax"/> is added to the lag.
+/// <see cref="MemoryUse.UnweightedAlwaysResidentMax"/> is added to the lag.
 /// </param>
 /// <param name="LocalBytes">The memory that only the leader's server has measured: its derived state and unused slabs.</param>
 internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)

@@ -27,11 +27,14 @@ internal readonly struct MemoryUse
     /// <summary>With tiering, what can never be cold leaves <c>max-memory</c> divided by this number to the other values.</summary>
     private const int ValueShareDivisor = 4;
 
-    /// <summary>With tiering, the limit of the resident data, and what can be cold. Both are 0 without it.</summary>
-    private readonly long _residentMax, _separableBytes;
+    /// <summary>With tiering, the limit of the resident data; otherwise 0.</summary>
+    private readonly long _residentMax;
 
-    /// <summary>With tiering, the limit of the <see cref="Floor"/> beside its large collections; otherwise 0.</summary>
-    private readonly long _floorMax;
+    /// <summary>With tiering, the memory of the values that can be cold; otherwise 0.</summary>
+    private readonly long _offloadableBytes;
+
+    /// <summary>With tiering, the limit of the <see cref="AlwaysResident"/> beside its large collections; otherwise 0.</summary>
+    private readonly long _alwaysResidentMax;
 
     private readonly KeyValueState _state;
     private readonly MemoryLimits _limits;
@@ -50,9 +53,12 @@ internal readonly struct MemoryUse
         if (!servers.IsTiered || !state.Features.HasCheckpoints) return;
 
         var tiers = state.Tiers;
-        (_residentMax, _separableBytes) = (MemoryFigures.SmallerMax(max, servers.Heap.DataBytes), tiers.SeparableBytes);
-        _floorMax = MemoryFigures.SmallerMax(UnweightedFloorMax, servers.MaxBeside(tiers.FloorCollectionBytes + limits.LocalBytes));
-        (UnweightedMax, Max) = (servers.DataMax, Math.Min(servers.DataMax, _floorMax + _separableBytes));
+        var weightedMax = servers.MaxBeside(tiers.AlwaysResidentCollectionBytes + limits.LocalBytes);
+        _residentMax = MemoryFigures.SmallerMax(max, servers.Heap.DataBytes);
+        _offloadableBytes = tiers.OffloadableBytes;
+        _alwaysResidentMax = MemoryFigures.SmallerMax(UnweightedAlwaysResidentMax, weightedMax);
+        UnweightedMax = servers.DataMax;
+        Max = Math.Min(servers.DataMax, _alwaysResidentMax + _offloadableBytes);
 
         // Values may fill the data's share, so a command can borrow none of it. LoadBudget adds what they must leave free.
         HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - OffloadedBytes);
@@ -67,8 +73,10 @@ internal readonly struct MemoryUse
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
     public long UnweightedMax { get; }
 
-    /// <summary>The limit of a <see cref="Floor"/> without large collections; <see cref="UnweightedMax"/> without tiering.</summary>
-    public long UnweightedFloorMax => IsTiered ? _residentMax - ValueShareBytes : UnweightedMax;
+    /// <summary>
+    /// The limit of a <see cref="AlwaysResident"/> without large collections; <see cref="UnweightedMax"/> without tiering.
+    /// </summary>
+    public long UnweightedAlwaysResidentMax => IsTiered ? _residentMax - ValueShareBytes : UnweightedMax;
 
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
     public long Max { get; }
@@ -77,29 +85,29 @@ internal readonly struct MemoryUse
     public Occupancy Data => new(Bytes, IsTiered ? UnweightedMax : Max, _state.StagedBytes, _state.Shard?.Incoming is not null);
 
     /// <summary>The data without what can be cold. Without tiering, that is all <see cref="Data"/>.</summary>
-    public Occupancy Floor => !IsTiered ? Data : Data with
+    public Occupancy AlwaysResident => !IsTiered ? Data : Data with
     {
-        Bytes = Bytes - _separableBytes,
-        Max = _floorMax,
-        StagedBytes = _state.StagedBytes - StagedSeparableBytes,
+        Bytes = Bytes - _offloadableBytes,
+        Max = _alwaysResidentMax,
+        StagedBytes = _state.StagedBytes - StagedOffloadableBytes,
     };
 
     /// <summary>What can be cold outside the staging area; 0 without tiering.</summary>
-    public long LiveSeparableBytes => IsTiered ? _separableBytes - StagedSeparableBytes : 0;
+    public long LiveOffloadableBytes => IsTiered ? _offloadableBytes - StagedOffloadableBytes : 0;
 
-    /// <summary>With tiering, the bytes of the floor that eviction must free. Sessions count only if they make writes wait.</summary>
-    public long FloorExcess => IsTiered ? Math.Max(-RoomInHeap, Floor.Excess - _state.SessionBytes) : 0;
+    /// <summary>With tiering, the always-resident bytes that eviction must free. Sessions count only if they make writes wait.</summary>
+    public long AlwaysResidentExcess => IsTiered ? Math.Max(-FreeHeapBytes, AlwaysResident.Excess - _state.SessionBytes) : 0;
 
     public bool IsTiered => _residentMax > 0;
 
     /// <inheritdoc cref="MemoryLimits.LocalBytes"/>
     public long LocalBytes => _limits.LocalBytes;
 
-    /// <summary>With tiering, the <see cref="HeapLimit.SpareBytes"/> that the floor has not taken.</summary>
-    public long SpareBytes => Math.Clamp(Heap.DataBytes - Floor.Bytes, 0, Heap.SpareBytes);
+    /// <summary>With tiering, the <see cref="HeapLimit.LoadReserveBytes"/> that the always-resident data has not taken.</summary>
+    public long LoadReserveBytes => Math.Clamp(Heap.DataBytes - AlwaysResident.Bytes, 0, Heap.LoadReserveBytes);
 
-    /// <summary>With tiering, by how much the floor may grow until it reaches the hard limit.</summary>
-    public long FloorGrowthBytes => Math.Max(0, Heap.HardBytes - (Bytes - OffloadedBytes));
+    /// <summary>With tiering, by how much the always-resident data may grow until it reaches the hard limit.</summary>
+    public long AlwaysResidentGrowthBytes => Math.Max(0, Heap.HardBytes - (Bytes - OffloadedBytes));
 
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
     public long UncountedBytes => Math.Max(0, OffloadedBytes);
@@ -117,16 +125,16 @@ internal readonly struct MemoryUse
     public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < MaxAfterEviction);
 
     /// <inheritdoc cref="Occupancy.Excess"/>
-    public long Excess => Math.Max(Data.Excess, Floor.Excess);
+    public long Excess => Math.Max(Data.Excess, AlwaysResident.Excess);
 
     /// <summary>The bytes that a cache may still add before its writes wait for eviction; negative if they wait.</summary>
-    public long RoomBeforeWaiting
+    public long BytesBeforeWaiting
     {
         get
         {
             // Uploads and recorded results end without eviction, so they hold up writes only when the heap requires it.
-            var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedFloorMax) - (Excess - _state.SessionBytes);
-            return Math.Min(inCache, RoomInHeap);
+            var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedAlwaysResidentMax) - (Excess - _state.SessionBytes);
+            return Math.Min(inCache, FreeHeapBytes);
         }
     }
 
@@ -136,7 +144,7 @@ internal readonly struct MemoryUse
         {
             var isOverLimit = Max > 0 && Bytes >= Max;
             if (isOverLimit && !Evicts) return MemoryPressure.Full;
-            if (isOverLimit && RoomBeforeWaiting < 0) return MemoryPressure.Evicting;
+            if (isOverLimit && BytesBeforeWaiting < 0) return MemoryPressure.Evicting;
             return IsAtHardLimit ? MemoryPressure.Full : MemoryPressure.None;
         }
     }
@@ -164,26 +172,27 @@ internal readonly struct MemoryUse
         }
     }
 
-    private long StagedSeparableBytes => _state.Staging.Area?.Databases.Tiers.SeparableBytes ?? 0;
+    private long StagedOffloadableBytes => _state.Staging.Area?.Databases.Tiers.OffloadableBytes ?? 0;
 
     private long ValueShareBytes => ValueShareOf(_residentMax);
 
     /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
-    private long OffloadedBytes => _separableBytes - ValueShareBytes;
+    private long OffloadedBytes => _offloadableBytes - ValueShareBytes;
 
-    private long RoomInHeap => Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Floor.Max + Floor.Excess + ValueShareBytes);
+    private long FreeHeapBytes =>
+        Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (AlwaysResident.Max + AlwaysResident.Excess + ValueShareBytes);
 
     /// <summary>What <see cref="Max"/> is without the evictable keys. With tiering, it falls with each value that can be cold.</summary>
     private long MaxAfterEviction
     {
         get
         {
-            if (_floorMax == 0) return Max;
-            var max = _floorMax;
+            if (_alwaysResidentMax == 0) return Max;
+            var max = _alwaysResidentMax;
             for (var database = 0; database < Limits.DatabasesMax; database++)
             {
                 if (_state.TableOf(database) is not { Expiries: var expiries } table) continue;
-                max += expiries.LockSeparableBytes + (Policy.IsVolatile() ? table.Files.SeparableBytes - expiries.SeparableBytes : 0);
+                max += expiries.LockOffloadableBytes + (Policy.IsVolatile() ? table.Files.OffloadableBytes - expiries.OffloadableBytes : 0);
             }
 
             return Math.Min(Max, max);

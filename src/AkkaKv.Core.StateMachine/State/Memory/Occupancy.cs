@@ -2,7 +2,7 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// A size and its limit (rule R23). A store with tiering has two, and each rule applies to both separately: a fraction of all data can
-/// exceed the whole floor. The formulas are part of the replicated state machine.
+/// exceed all that is always resident. The formulas are part of the replicated state machine.
 /// </summary>
 /// <param name="Max">0 for no limit.</param>
 /// <param name="StagedBytes">The part of the size that is in the staging area.</param>

@@ -18,9 +18,9 @@ internal interface IResultSink
     void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work);
 
     /// <summary>Reports what a session's request has found in a store that evicts keys, before the request's outcome (rule R23).</summary>
-    /// <param name="hasUsedRoom">True if it has executed a command that would wait if eviction were behind.</param>
+    /// <param name="hasAddedData">True if it has executed a command that would wait if eviction were behind.</param>
     /// <param name="wasTurnedAway">True if it has stopped at a command that must wait.</param>
-    void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway)
+    void OnEvictionDemand(long sessionId, bool hasAddedData, bool wasTurnedAway)
     {
     }
 

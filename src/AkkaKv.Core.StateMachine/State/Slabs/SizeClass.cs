@@ -3,7 +3,7 @@ using System.Numerics;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The blocks of one size. They are kept dense: a freed block is a hole that the next allocation fills, and when there are too many holes,
+/// The blocks of one size. They are kept dense: the next allocation reuses a freed block, and when too many are free,
 /// the last blocks move into them. A deletion thus causes one move at most, and whole slabs become free at the end.
 /// </summary>
 internal sealed class SizeClass(int number)
@@ -19,31 +19,37 @@ internal sealed class SizeClass(int number)
     /// <summary>The smallest distance between classes, which aligns the fields of a record.</summary>
     private const int StepMinLog2 = 3;
 
-    /// <summary>The holes that stay, as a fraction of the blocks. The number of keys in a class fluctuates by less than that.</summary>
-    private const int HolesDivisor = 128;
+    /// <summary>
+    /// The free blocks that stay, as a fraction of the blocks. The number of keys in a class fluctuates by less than that.
+    /// </summary>
+    private const int FreeDivisor = 128;
 
-    /// <summary>The further bytes of holes that stay, so that a small class does not move its blocks after every write.</summary>
-    private const int HoleBytesMin = 8 * 1024;
+    /// <summary>The further bytes of free blocks that stay, so that a small class does not move its blocks after every write.</summary>
+    private const int FreeBytesMin = 8 * 1024;
 
-    /// <summary>The further bytes of holes that are worth the copy of a slab, which moving costs under a <see cref="BlockHold"/>.</summary>
-    private const int HeldHoleBytesMin = 256 * 1024;
+    /// <summary>
+    /// The further bytes of free blocks that are worth the copy of a slab, which moving costs under a <see cref="BlockHold"/>.
+    /// </summary>
+    private const int HeldFreeBytesMin = 256 * 1024;
 
-    private const int RetainedHoleCapacity = 1024;
+    private const int RetainedFreeCapacity = 1024;
 
     private readonly SlabArray<byte> _blocks = new(BytesOf(number));
 
-    /// <summary>The indexes of the holes. Those beyond the last block are left over, and are dropped before a block is added.</summary>
-    private readonly Stack<int> _holes = new();
+    /// <summary>
+    /// The indexes of the free blocks. Those beyond the last block are left over, and are dropped before a block is added.
+    /// </summary>
+    private readonly Stack<int> _free = new();
 
-    private readonly int _holesMin = 1 + (HoleBytesMin / BytesOf(number));
-    private int _holeCount;
+    private readonly int _freeMin = 1 + (FreeBytesMin / BytesOf(number));
+    private int _freeCount;
 
     /// <summary>One more than the highest number of a class.</summary>
     public static int Count { get; } = NumberFor(BlockBytesMax) + 1;
 
     public int Number => number;
 
-    /// <summary>The number of blocks, including holes.</summary>
+    /// <summary>The number of blocks, including free blocks.</summary>
     public int BlockCount => _blocks.Count;
 
     public int BlockBytes { get; } = BytesOf(number);
@@ -51,16 +57,16 @@ internal sealed class SizeClass(int number)
     /// <inheritdoc cref="SlabArray{T}.CapacityBytes"/>
     public long CapacityBytes => _blocks.CapacityBytes;
 
-    /// <summary>The bytes after the last block, and those of the holes that even a small class may keep.</summary>
-    public long UnusedBytes => CapacityBytes - ((long)Math.Max(0, _blocks.Count - _holesMin) * BlockBytes);
+    /// <summary>The bytes after the last block, and those of the free blocks that even a small class may keep.</summary>
+    public long UnusedBytes => CapacityBytes - ((long)Math.Max(0, _blocks.Count - _freeMin) * BlockBytes);
 
-    /// <summary>True if there are so many holes that blocks should move.</summary>
-    public bool IsSparse => ExcessHoles > 0;
+    /// <summary>True if there are so many free blocks that blocks should move.</summary>
+    public bool IsSparse => ExcessFreeBlocks > 0;
 
     /// <summary>True if blocks should move even under a <see cref="BlockHold"/>.</summary>
-    public bool IsVerySparse => (long)ExcessHoles * BlockBytes > HeldHoleBytesMin;
+    public bool IsVerySparse => (long)ExcessFreeBlocks * BlockBytes > HeldFreeBytesMin;
 
-    private int ExcessHoles => _holeCount - _holesMin - (_blocks.Count / HolesDivisor);
+    private int ExcessFreeBlocks => _freeCount - _freeMin - (_blocks.Count / FreeDivisor);
 
     /// <inheritdoc cref="SlabArray{T}.this[int]"/>
     public Span<byte> this[int index] => _blocks[index];
@@ -88,10 +94,10 @@ internal sealed class SizeClass(int number)
     /// <summary>Returns the index of an unused block, to which the caller must write a record.</summary>
     public int Allocate()
     {
-        while (_holes.TryPop(out var index))
+        while (_free.TryPop(out var index))
         {
             if (index >= _blocks.Count) continue;
-            _holeCount--;
+            _freeCount--;
             return index;
         }
 
@@ -101,29 +107,29 @@ internal sealed class SizeClass(int number)
     public void Free(int index)
     {
         KeyRecord.Poison(_blocks[index]);
-        _holes.Push(index);
-        _holeCount++;
+        _free.Push(index);
+        _freeCount++;
     }
 
-    /// <summary>Drops the holes at the end. Returns true if the class is still sparse, and its last block should move.</summary>
+    /// <summary>Drops the free blocks at the end. Returns true if the class is still sparse, and its last block should move.</summary>
     public bool TryFindBlockToMove(out int index)
     {
         for (index = _blocks.Count - 1; IsSparse; index--)
         {
             if (!KeyRecord.IsPoisoned(_blocks[index])) return true;
             _blocks.RemoveLast();
-            _holeCount--;
+            _freeCount--;
         }
 
-        if (_holes.Count > RetainedHoleCapacity + (4 * _holeCount)) DropLeftoverHoles();
+        if (_free.Count > RetainedFreeCapacity + (4 * _freeCount)) DropLeftoverFreeBlocks();
         return false;
     }
 
-    private void DropLeftoverHoles()
+    private void DropLeftoverFreeBlocks()
     {
-        var holes = _holes.Where(index => index < _blocks.Count).ToArray();
-        _holes.Clear();
-        _holes.TrimExcess();
-        foreach (var index in holes) _holes.Push(index);
+        var free = _free.Where(index => index < _blocks.Count).ToArray();
+        _free.Clear();
+        _free.TrimExcess();
+        foreach (var index in free) _free.Push(index);
     }
 }

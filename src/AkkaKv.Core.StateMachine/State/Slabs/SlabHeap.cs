@@ -165,7 +165,7 @@ internal sealed class SlabHeap
     /// <summary>Returns true if compaction may have work.</summary>
     public bool IsSparse(bool hasHolds) => hasHolds ? _sparse.Exists(static sizeClass => sizeClass.IsVerySparse) : _sparse.Count > 0;
 
-    /// <summary>Moves the last records of sparse classes into holes. No command or rollback may still need a block.</summary>
+    /// <summary>Moves the last records of sparse classes into free blocks. No command or rollback may still need a block.</summary>
     /// <param name="table">The table that owns the heap.</param>
     /// <param name="budget">About the most bytes to move.</param>
     /// <param name="hasHolds">True if a <see cref="BlockHold"/> may be open.</param>

@@ -5,14 +5,14 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Bounds the memory and the work that an entry needs for cold values (rule R38). A value that the entry has read stays loaded while there
-/// is room, and one that it has changed stays in any case. They and the new data take the <see cref="HeapLimit.SpareBytes"/>, and then the
-/// memory of the running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the replicated
-/// state machine.
+/// is room, and one that it has changed stays in any case. They and the new data take the <see cref="HeapLimit.LoadReserveBytes"/>, and
+/// then the memory of the running command. Every value that could be cold counts, whether it is or not, so these formulas are part of the
+/// replicated state machine.
 /// </summary>
 internal sealed class LoadBudget
 {
-    /// <summary>The room for values while the data fits into memory, and nothing is charged.</summary>
-    private const long UnchargedRoomBytes = 32 * 1024 * 1024;
+    /// <summary>The limit of the loaded values while the data fits into memory, and nothing is charged.</summary>
+    private const long UnchargedLoadedBytesMax = 32 * 1024 * 1024;
 
     /// <summary>This much is not charged, so that any single value can be used on any heap.</summary>
     private const long FreeBytes = DataFileFormat.SeparateBytesMax;
@@ -22,14 +22,19 @@ internal sealed class LoadBudget
     /// <summary>The smallest heap; null unless all servers have tiering.</summary>
     private HeapLimit? _heap;
 
-    /// <summary>The memory up to which the entry takes on further values. It leaves a command half of its own.</summary>
-    private long _roomBytes = UnchargedRoomBytes;
+    /// <summary>
+    /// The load reserve and half of a command's memory. Beyond it, values that were only read are released, and changed ones end the entry.
+    /// </summary>
+    private long _loadedBytesMax = UnchargedLoadedBytesMax;
 
     /// <summary>The memory of the values that the entry may have loaded and changed.</summary>
     private long _changedBytes;
 
-    /// <summary>The memory of the values in <see cref="CountKept"/>, once each, and with all their copies.</summary>
-    private long _keptBytes, _keptCopiesBytes;
+    /// <summary>The memory of the values in <see cref="CountKept"/>, counted once each.</summary>
+    private long _keptBytes;
+
+    /// <summary>The memory of the same values with all their copies.</summary>
+    private long _keptCopiesBytes;
 
     private LogIndex _entry;
 
@@ -43,10 +48,10 @@ internal sealed class LoadBudget
     public bool IsLimited => _heap is not null;
 
     /// <summary>The memory for values and new data beside a command's own; 0 without tiering.</summary>
-    public long SpareBytes { get; private set; }
+    public long LoadReserveBytes { get; private set; }
 
     /// <summary>True if the entry's further commands must be submitted again.</summary>
-    public bool IsUsedUp => _changedBytes >= _roomBytes || _keptCopiesBytes >= _heap?.CommandBytes / 2;
+    public bool IsUsedUp => _changedBytes >= _loadedBytesMax || _keptCopiesBytes >= _heap?.CommandBytes / 2;
 
     /// <summary>True if the entry has changed more indexed documents than fit into a command's memory, beyond any single value.</summary>
     public bool IsOverdrawn => _keptBytes - FreeBytes > _heap?.CommandBytes;
@@ -56,14 +61,24 @@ internal sealed class LoadBudget
     /// <param name="use">The use of memory by the logged limits; null if there are none.</param>
     public void BeginEntry(LogIndex entry, MemoryUse? use, Databases databases, Features features)
     {
-        (_entry, _changedBytes, _keptBytes, _keptCopiesBytes, _bytesAtStart) = (entry, 0, 0, 0, 0);
-        (_heap, SpareBytes, _roomBytes) = (null, 0, UnchargedRoomBytes);
+        _entry = entry;
+        _changedBytes = _keptBytes = _keptCopiesBytes = 0;
         if (use is { IsTiered: true, Heap: var heap } tiered)
         {
-            (_heap, SpareBytes, _filledBytes) = (heap, tiered.SpareBytes, heap.DataBytes - tiered.LocalBytes);
-            _roomBytes = SpareBytes + (heap.CommandBytes / 2);
+            _heap = heap;
+            LoadReserveBytes = tiered.LoadReserveBytes;
+            _filledBytes = heap.DataBytes - tiered.LocalBytes;
+            _loadedBytesMax = LoadReserveBytes + (heap.CommandBytes / 2);
+        }
+        else
+        {
+            _heap = null;
+            LoadReserveBytes = 0;
+            _loadedBytesMax = UnchargedLoadedBytesMax;
         }
 
+        // ResidentBytesOf returns at least the previous figure.
+        _bytesAtStart = 0;
         if (use is not null) _bytesAtStart = ResidentBytesOf(databases, features);
     }
 
@@ -76,14 +91,14 @@ internal sealed class LoadBudget
     public long ResidentBytesOf(Databases databases, Features features)
     {
         var bytes = databases.Memory.At(features);
-        if (IsLimited) bytes = Math.Max(bytes - databases.Tiers.SeparableBytes, Math.Min(bytes, _filledBytes));
+        if (IsLimited) bytes = Math.Max(bytes - databases.Tiers.OffloadableBytes, Math.Min(bytes, _filledBytes));
         return Math.Max(bytes, _bytesAtStart);
     }
 
-    /// <summary>Returns what the entry's values and an undo log take of the command's own memory. Only data gets spare memory.</summary>
+    /// <summary>Returns what the entry's values and an undo log take of the command's own memory. Only data may use the reserve.</summary>
     /// <param name="moreBytes">The memory of further values.</param>
     public long ChargeFor(UndoLog undo, long moreBytes = 0) => IsLimited
-        ? Math.Max(undo.ReservedBytes, Math.Max(0, HeldBytes + moreBytes - FreeBytes) + undo.AllocatedBytes - SpareBytes)
+        ? Math.Max(undo.ReservedBytes, Math.Max(0, HeldBytes + moreBytes - FreeBytes) + undo.AllocatedBytes - LoadReserveBytes)
         : undo.AllocatedBytes;
 
     /// <summary>Returns true if a table has cold values, or if all servers have tiering.</summary>
@@ -129,9 +144,9 @@ internal sealed class LoadBudget
     private bool MayBeCold(Item item) => item.Version != _entry && DataFileFormat.IsSeparate(item);
 
     /// <summary>Returns true if the values that have only been read must give way.</summary>
-    private bool IsFull(scoped in Execution x) => HeldBytes + (IsLimited ? x.Log.Databases.UndoLog.AllocatedBytes : 0) >= _roomBytes;
+    private bool IsFull(scoped in Execution x) => HeldBytes + (IsLimited ? x.Log.Databases.UndoLog.AllocatedBytes : 0) >= _loadedBytesMax;
 
-    private bool HasRoomFor(long bytes) => HeldBytes + bytes <= _roomBytes + FreeBytes;
+    private bool HasRoomFor(long bytes) => HeldBytes + bytes <= _loadedBytesMax + FreeBytes;
 
     /// <summary>Lists the values that a command names. Returns false if it has been refused.</summary>
     private bool TryAdmit(Operation operation, ref Execution x)

@@ -11,28 +11,28 @@ internal sealed class ValuePreloader(KeyValueState state, ValueStore values, Act
     private ValueScan? _scan;
     private volatile bool _isReading;
 
-    /// <summary>Promotes the last batch, and starts the next. Returns false when all files are read, or the room is used up.</summary>
-    /// <param name="roomBytes">The memory that further values may take.</param>
-    public bool Step(long roomBytes)
+    /// <summary>Promotes the last batch, and starts the next. Returns false when all files are read, or the memory is used up.</summary>
+    /// <param name="freeBytes">The memory that further values may take.</param>
+    public bool Step(long freeBytes)
     {
-        if (_isReading) return roomBytes > 0;
+        if (_isReading) return freeBytes > 0;
         if (_scan is not null && state.Contains(_scan.Table))
         {
-            roomBytes -= _scan.BatchBytes;
-            if (roomBytes < 0) return false;
+            freeBytes -= _scan.BatchBytes;
+            if (freeBytes < 0) return false;
             foreach (var (stub, value) in _scan.Batch) promote(_scan.Table, stub, value);
-            if (_scan.LacksRoom) return false;
+            if (_scan.LacksMemory) return false;
         }
 
         if (_scan is null || _scan.IsAtEnd || !state.Contains(_scan.Table)) _scan = BeginNextFile();
-        if (_scan is null || roomBytes <= 0) return false;
+        if (_scan is null || freeBytes <= 0) return false;
         _isReading = true;
         values.Readers.Start(Read, isForLog: false);
         return true;
 
         void Read()
         {
-            _scan!.ReadBatch(roomBytes);
+            _scan!.ReadBatch(freeBytes);
             _isReading = false;
         }
     }

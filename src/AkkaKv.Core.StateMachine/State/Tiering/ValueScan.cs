@@ -40,17 +40,17 @@ internal sealed class ValueScan
     public bool IsAtEnd { get; private set; }
 
     /// <summary>True if the scan has ended at a value that did not fit.</summary>
-    public bool LacksRoom { get; private set; }
+    public bool LacksMemory { get; private set; }
 
     /// <summary>Replaces the <see cref="Batch"/>. It does not throw: what is unreadable stays cold.</summary>
-    public void ReadBatch(long roomBytes)
+    public void ReadBatch(long freeBytes)
     {
         Batch.Clear();
         (BatchBytes, IsAtEnd) = (0, true);
         using var hold = new DataFileHold(_file.Store.Files);
         try
         {
-            IsAtEnd = !hold.TryAdd(_file.Id) || !TryFill(roomBytes);
+            IsAtEnd = !hold.TryAdd(_file.Id) || !TryFill(freeBytes);
         }
         catch (SnapshotDamagedException)
         {
@@ -67,7 +67,7 @@ internal sealed class ValueScan
         _values.Dispose();
     }
 
-    private bool TryFill(long roomBytes)
+    private bool TryFill(long freeBytes)
     {
         while (Batch.Count < BatchCountMax && BatchBytes < BatchBytesMax)
         {
@@ -76,8 +76,8 @@ internal sealed class ValueScan
             _endOfLastValue = (long)address.Offset + entry.Length;
             if (Table.FindStored(entry.Key, Table.Hash(entry.Key), ItemAccess.KeyOnly) is not ColdItem stub || stub.Address != address)
                 continue;
-            LacksRoom = BatchBytes + stub.MemoryBytes > roomBytes;
-            if (LacksRoom) return false;
+            LacksMemory = BatchBytes + stub.MemoryBytes > freeBytes;
+            if (LacksMemory) return false;
             if (ReadValue(stub) is not { } value) continue;
             Batch.Add((stub, value));
             BatchBytes += stub.MemoryBytes;

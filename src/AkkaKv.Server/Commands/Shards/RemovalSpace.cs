@@ -18,7 +18,7 @@ internal static class RemovalSpace
             var needed = source.Report!.MemoryBytes * slots.Intersect(goal.SlotsOf(target.Id)).Count / slots.Count;
             if (needed == 0 || readMemory(target.Id) is not { Max: > 0, Evicts: false } memory)
                 continue;
-            var room = Math.Max(0, StagingRoom.MaxForMoves(memory.Max) - memory.Used + target.Report!.StagedBytes);
+            var room = Math.Max(0, StagingLimits.MaxForMoves(memory.Max) - memory.Used + target.Report!.StagedBytes);
             if (needed > room)
             {
                 return $"Shard {target.Id} would receive about {TextFormat.Bytes(needed)} from shard {removed}, but has room for "

@@ -86,8 +86,8 @@ internal sealed class RandomHistory
         var (expected, actual) = (Steady.RunEvenIfLarge(write), _restarted.RunEvenIfLarge(write));
         Assert.True(expected == actual, $"After a restart, '{_last}' replies {actual} instead of {expected}");
         Assert.True(Steady.State.Checksum == _restarted.State.Checksum, $"After a restart, '{_last}' has another cost");
-        Assert.Equal(Steady.State.Tiers.SeparableBytes, _restarted.State.Tiers.SeparableBytes);
-        Assert.Equal(Steady.State.TableOf(0)?.Expiries.SeparableBytes ?? 0, _restarted.State.TableOf(0)?.Expiries.SeparableBytes ?? 0);
+        Assert.Equal(Steady.State.Tiers.OffloadableBytes, _restarted.State.Tiers.OffloadableBytes);
+        Assert.Equal(Steady.State.TableOf(0)?.Expiries.OffloadableBytes ?? 0, _restarted.State.TableOf(0)?.Expiries.OffloadableBytes ?? 0);
         Assert.True(SizeOf(Steady.State) == SizeOf(_restarted.State), $"After a restart, '{_last}' leaves another memory size");
         return expected;
     }

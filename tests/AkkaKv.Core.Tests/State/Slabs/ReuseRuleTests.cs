@@ -89,7 +89,7 @@ public sealed class ReuseRuleTests
         return Names(Keys).All(key => IsRight(key, read.Find(request.Arguments, Bytes(key), needsElements: false)));
     }
 
-    /// <summary>The deletion leaves more holes than its own entry fills.</summary>
+    /// <summary>The deletion leaves more free blocks than its own entry fills.</summary>
     private static bool LongReadContinuesAfterMoves(TestLog log, bool breaksRule)
     {
         log.Do(["DEL", .. Names(Keys / 2)]);

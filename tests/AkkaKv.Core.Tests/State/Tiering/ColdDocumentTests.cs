@@ -208,8 +208,11 @@ public sealed class ColdDocumentTests
         Assert.Equal(Count, deployment[1].State.Count);
     }
 
-    private void LimitIndexes() =>
-        (_log.State.Indexes.Room, _log.State.Indexes.Workspace.BytesMax) = (new IndexRoom(CommandBytes, CommandBytes), CommandBytes);
+    private void LimitIndexes()
+    {
+        _log.State.Indexes.MemoryLimits = new IndexMemoryLimits(CommandBytes, CommandBytes);
+        _log.State.Indexes.Workspace.BytesMax = CommandBytes;
+    }
 
     private void Fill(int indexes = 1)
     {

@@ -48,7 +48,7 @@ public sealed class LoweredLimitTests
 
         for (var round = 0; round < 30; round++) ProposeRound();
         Assert.True(Use.Excess <= 0);
-        Assert.Equal(_wanted.LagBytes, Use.RoomBeforeWaiting + Use.Excess - _log.State.SessionBytes);
+        Assert.Equal(_wanted.LagBytes, Use.BytesBeforeWaiting + Use.Excess - _log.State.SessionBytes);
     }
 
     [Fact]

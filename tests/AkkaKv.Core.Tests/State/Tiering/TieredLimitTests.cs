@@ -135,7 +135,7 @@ public sealed class TieredLimitTests
         _log.Do("SET", "other", "1");
 
         Assert.Equal(isCold, _log.State.Peek("key"u8, 0, ItemAccess.View) is ColdItem);
-        Assert.Equal(isCold, _log.State.TableOf(0)!.Files.SeparableBytes > 1_000_000);
+        Assert.Equal(isCold, _log.State.TableOf(0)!.Files.OffloadableBytes > 1_000_000);
     }
 
     [Theory]

@@ -36,7 +36,7 @@ public sealed class TieredStagingTests
             while (Writer.HasFragments) Writer.WriteFragment();
         }
 
-        var bytesMax = CommandBytes + Tiered.Servers.Heap.SpareBytes;
+        var bytesMax = CommandBytes + Tiered.Servers.Heap.LoadReserveBytes;
         var restore = Stage(afterChunk: () => Assert.InRange(disk.ResidentAfterEntry - _log.State.ResidentBytes, 0, bytesMax));
 
         Assert.Equal($"{Keys}", _log.Do(restore.Commit));
@@ -46,36 +46,36 @@ public sealed class TieredStagingTests
     }
 
     [Fact]
-    public void Staged_values_that_can_be_cold_change_neither_the_margin_nor_the_excess_of_the_floor()
+    public void Staged_values_that_can_be_cold_change_neither_the_margin_nor_the_excess_of_always_resident_data()
     {
         _log.Do("HSETEX", "resident", "EX", "99999", "FIELDS", "1", "field", new string('v', 600_000));
-        var before = new MemoryUse(_log.State, Tiered).FloorExcess;
+        var before = new MemoryUse(_log.State, Tiered).AlwaysResidentExcess;
         for (var key = 0; key < Keys; key++) Add("SETRANGE", $"{key}", $"{MemoryMax}", "x");
 
         Stage();
 
-        Assert.InRange(new MemoryUse(_log.State, Tiered).FloorExcess, Math.Max(1, before), before);
-        Assert.True(StagingRoom.IsFull(_log.State, new MemoryUse(_log.State, Tiered)));
+        Assert.InRange(new MemoryUse(_log.State, Tiered).AlwaysResidentExcess, Math.Max(1, before), before);
+        Assert.True(StagingLimits.IsFull(_log.State, new MemoryUse(_log.State, Tiered)));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Live_values_that_can_be_cold_do_not_use_up_the_margin_of_the_floor(bool isResident)
+    public void Live_values_that_can_be_cold_do_not_use_up_the_margin_of_always_resident_data(bool isResident)
     {
-        const int floorMax = 12_000_000;
-        var limits = Tiered with { Servers = new(floorMax / 3 * 4, 0, 0, new HeapLimit(2 * floorMax, CommandBytes), 1L << 40) };
+        const int max = 12_000_000;
+        var limits = Tiered with { Servers = new(max / 3 * 4, 0, 0, new HeapLimit(2 * max, CommandBytes), 1L << 40) };
         foreach (var key in (string[])["first", "second", "third"])
         {
-            _log.Do("HSET", key, "field", new string('v', floorMax / 16));
+            _log.Do("HSET", key, "field", new string('v', max / 16));
             if (isResident) _log.Do("HEXPIRE", key, "99999", "FIELDS", "1", "field");
         }
 
         Stage();
 
-        var use = new MemoryUse(_log.State, limits with { LocalBytes = floorMax - new MemoryUse(_log.State, limits).Floor.Bytes });
+        var use = new MemoryUse(_log.State, limits with { LocalBytes = max - new MemoryUse(_log.State, limits).AlwaysResident.Bytes });
 
-        Assert.Equal((isResident, isResident), (StagingRoom.IsFull(_log.State, use), StagingRoom.RefusesWrites(_log.State, use)));
+        Assert.Equal((isResident, isResident), (StagingLimits.IsFull(_log.State, use), StagingLimits.RefusesWrites(_log.State, use)));
     }
 
     /// <summary>Indexes stand for the large collections, which halve the limit. A cache would evict what exceeds it.</summary>
@@ -84,7 +84,7 @@ public sealed class TieredStagingTests
     [InlineData(EvictionPolicy.NoEviction, 154, true)]
     [InlineData(EvictionPolicy.AllKeysLru, 152, false)]
     [InlineData(EvictionPolicy.AllKeysLru, 154, true)]
-    public void A_restore_may_exceed_the_limit_of_the_floor_by_a_sixteenth(EvictionPolicy policy, int megabytes, bool isFull)
+    public void A_restore_may_exceed_the_limit_of_always_resident_data_by_a_sixteenth(EvictionPolicy policy, int megabytes, bool isFull)
     {
         var heap = new HeapTable(432 << 20, 288 << 20).Limit;
         var limits = new MemoryLimits(ServerLimits.Of(heap.DataBytes, 144 << 20, heap, 1L << 40), policy, 0, 0, megabytes << 20);
@@ -92,7 +92,7 @@ public sealed class TieredStagingTests
 
         var use = new MemoryUse(_log.State, limits);
 
-        Assert.Equal((144 << 20, isFull), (use.Floor.Max, StagingRoom.IsFull(_log.State, use)));
+        Assert.Equal((144 << 20, isFull), (use.AlwaysResident.Max, StagingLimits.IsFull(_log.State, use)));
     }
 
     [Fact]
@@ -108,8 +108,8 @@ public sealed class TieredStagingTests
         deployment.RunUntil(() => deployment.Shard(1).Incoming is not null);
 
         var use = new MemoryUse(deployment[1].State, Tiered);
-        Assert.True(use is { Bytes: > Keys * MemoryMax, Floor.MovedBytesMax: < MemoryMax / 4 });
-        Assert.False(StagingRoom.IsFull(deployment[1].State, use));
+        Assert.True(use is { Bytes: > Keys * MemoryMax, AlwaysResident.MovedBytesMax: < MemoryMax / 4 });
+        Assert.False(StagingLimits.IsFull(deployment[1].State, use));
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Tests what a cache with tiering evicts when the data that cannot be cold reaches its limit (rules R23 and R38).</summary>
-public sealed class FloorEvictionTests
+public sealed class AlwaysResidentEvictionTests
 {
     private const int MemoryMax = 1_000_000, Keys = 1000;
 
@@ -14,7 +14,7 @@ public sealed class FloorEvictionTests
     private EvictionPolicy _policy = EvictionPolicy.AllKeysLru;
     private long _lowestMax;
 
-    public FloorEvictionTests() => Write("cold", Keys, length: 2000);
+    public AlwaysResidentEvictionTests() => Write("cold", Keys, length: 2000);
 
     private MemoryUse Use => new(_log.State, new MemoryLimits(
         ServerLimits.Of(MemoryMax, _lowestMax, new HeapLimit(MemoryMax, MemoryMax), 1L << 40), _policy, 0, 0, 0));
@@ -32,16 +32,16 @@ public sealed class FloorEvictionTests
     }
 
     [Fact]
-    public void Large_collections_count_twice_toward_the_floor_unless_they_can_be_cold()
+    public void Large_collections_count_twice_as_always_resident_unless_they_can_be_cold()
     {
         _lowestMax = MemoryMax / 3;
         for (var key = 0; key < 100; key++) _log.Do("HSET", $"document{key}", "field", new string('v', 10_000));
-        Assert.Equal(MemoryMax * 3 / 4, Use.Floor.Max);
+        Assert.Equal(MemoryMax * 3 / 4, Use.AlwaysResident.Max);
 
         WriteResident(count: 200, length: 5_000);
 
-        Assert.InRange(Use.Floor.Bytes + _log.State.Tiers.FloorCollectionBytes, MemoryMax * 0.95, MemoryMax);
-        Assert.InRange(Use.Floor.Max, _lowestMax, MemoryMax * 0.72);
+        Assert.InRange(Use.AlwaysResident.Bytes + _log.State.Tiers.AlwaysResidentCollectionBytes, MemoryMax * 0.95, MemoryMax);
+        Assert.InRange(Use.AlwaysResident.Max, _lowestMax, MemoryMax * 0.72);
         Assert.Equal(Keys + 100, CountOf("cold", Keys) + CountOf("document", 100));
     }
 
@@ -74,7 +74,7 @@ public sealed class FloorEvictionTests
     }
 
     [Fact]
-    public void Store_is_full_and_evicts_nothing_if_keys_without_expiry_fill_the_floor()
+    public void Store_is_full_and_evicts_nothing_if_keys_without_expiry_fill_the_memory()
     {
         _policy = EvictionPolicy.VolatileLru;
         _log.Do("SETRANGE", "persistent", $"{MemoryMax}", "x");
@@ -110,11 +110,11 @@ public sealed class FloorEvictionTests
     }
 
     [Fact]
-    public void Locks_count_toward_the_floor_without_their_values()
+    public void Locks_count_as_always_resident_without_their_values()
     {
         for (var key = 0; key < Keys; key++) _log.Do("SET", $"lock{key}", $"1 akkakv-lock:{key:x32} {new string('o', 750)}", "EX", "99999");
 
-        Assert.InRange(_log.State.LockBytes, Use.Floor.Max, long.MaxValue);
+        Assert.InRange(_log.State.LockBytes, Use.AlwaysResident.Max, long.MaxValue);
         Assert.True(Use.Evicts);
     }
 

@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>Decides how far a restore or a slot move may fill a store (rules R23, R26). The origin of their chunks applies this.</summary>
-internal static class StagingRoom
+internal static class StagingLimits
 {
     /// <summary>
     /// Nothing is evicted for what a restore has staged. A cache refuses writes when both together exceed the limit by this much, or by an
@@ -30,7 +30,7 @@ internal static class StagingRoom
     public static bool RefusesWrites(KeyValueState state, in MemoryUse use)
     {
         var evicts = use.Evicts;
-        return IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes);
+        return IsReached(use.Data, state.DataBytes) || IsReached(use.AlwaysResident, state.DataBytes - use.LiveOffloadableBytes);
 
         bool IsReached(Occupancy size, long dataBytes) =>
             size.Bytes >= (evicts ? size.Max + Math.Max(RestoreExcessBytesMax, size.Max / 8) : MaxForRestore(size.Max, dataBytes));
@@ -44,7 +44,8 @@ internal static class StagingRoom
         // Below level 7, the end of a move holds its records twice, and it cannot be refused. One slot may be of any size.
         if (use.Data.IsMove && !state.HasMemoryLimits && use.Bytes + state.StagedBytes > use.Heap.TotalBytes) return true;
         var evicts = use.Evicts && EvictionSample.CandidatesIn(state, use.Policy) > 0;
-        return use.Max > 0 && (IsReached(use.Data, state.DataBytes) || IsReached(use.Floor, state.DataBytes - use.LiveSeparableBytes));
+        return use.Max > 0
+            && (IsReached(use.Data, state.DataBytes) || IsReached(use.AlwaysResident, state.DataBytes - use.LiveOffloadableBytes));
 
         bool IsReached(Occupancy size, long dataBytes) => !size.IsMove ? size.Bytes >= MaxForRestore(size.Max, dataBytes)
             : evicts ? size.Bytes >= size.Max && size.StagedBytes >= size.MovedBytesMax

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>Tests what applications can do with the memory that values leave free in a container of 512 MiB (rule R38).</summary>
-public sealed class SpareMemoryTests
+public sealed class LoadReserveTests
 {
     private const int MiB = 1 << 20;
 

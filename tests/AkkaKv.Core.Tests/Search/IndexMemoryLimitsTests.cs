@@ -7,7 +7,7 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Search;
 
 /// <summary>Tests that what an entry deletes makes no room for search indexes until the entry has ended (rule R34).</summary>
-public sealed class IndexRoomTests
+public sealed class IndexMemoryLimitsTests
 {
     private const int PartBytes = 1_000_000, DataBytes = 10 * PartBytes, RecordBytes = 3_000, ObjectBytes = 100_000;
     private const string Create = "FT.CREATE i PREFIX 1 d SCHEMA t TAG";
@@ -61,7 +61,7 @@ public sealed class IndexRoomTests
         foreach (var line in (string[])[Create, "HSET d t a", $"SETRANGE long {PartBytes} x"]) store.Do(line);
         var limits = new MemoryLimits(new ServerLimits(0, 0, 0, new HeapTable().Limit, 0), EvictionPolicy.NoEviction, 0, 0, 0);
         if (level >= FeatureLevel.V7) store.Log.RunInternal(writer => SetMemoryLimits.Write(writer, limits));
-        store.Log.State.Indexes.Room = store.Log.State.Indexes.Room with { Ceiling = PartBytes };
+        store.Log.State.Indexes.MemoryLimits = store.Log.State.Indexes.MemoryLimits with { Ceiling = PartBytes };
         store.Settle();
 
         Assert.StartsWith(expected, store.Do(["EVAL", Delete + Query, "1", "long"]), StringComparison.Ordinal);
