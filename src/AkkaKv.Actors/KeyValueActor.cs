@@ -230,7 +230,7 @@ internal sealed class KeyValueActor : ReplicationShell
         {
             Changes = Options.View.Changes,
             Log = storage.Log,
-            MustWaitForDisk = storage.Checkpoints.MustApplyingWait,
+            Disk = storage.Checkpoints,
         };
 
     private void OnRecovered(RecoveryResult recovered)
@@ -249,7 +249,8 @@ internal sealed class KeyValueActor : ReplicationShell
         long? snapshotLength = storage.Log.Base == LogPosition.Start ? null : storage.SnapshotSize.Bytes;
         _schedule.OnRecovered(storage.Log.Base.Index, snapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
         _snapshots = recovered.Snapshots;
-        _own = new OwnSnapshots(Options, _schedule, storage, _writer, _snapshots, Self, Log);
+        var triggers = new CheckpointTriggers(storage, state, Options.Clock);
+        _own = new OwnSnapshots(Options, _schedule, triggers, storage, _writer, _snapshots, Self, Log);
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);

@@ -114,13 +114,13 @@ internal sealed class Replica : IReplicaView, IStateMachine
         init => State.Feed = field = value;
     } = new();
 
-    /// <summary>Asked before each batch of entries. True postpones it, until a checkpoint has freed disk space (rule R19).</summary>
-    public Func<KeyValueState, bool> MustWaitForDisk
+    /// <summary>Is measured before each batch of entries (rule R19).</summary>
+    public ICheckpointSpace Disk
     {
-        init => _applier.Gate.MustWaitForDisk = value;
+        init => _applier.Gate.Disk = value;
     }
 
-    /// <summary>True while committed entries wait because of <see cref="MustWaitForDisk"/>.</summary>
+    /// <summary>True while committed entries wait for space on the <see cref="Disk"/>.</summary>
     public bool WaitsForDisk => _applier.Wait == ApplyWait.DiskSpace;
 
     /// <inheritdoc cref="ResidencyGuard.WantsCheckpoint"/>
@@ -466,7 +466,7 @@ internal sealed class Replica : IReplicaView, IStateMachine
         _divergence.OnRound(round);
         StopServingIfDiverged();
         if (!IsDiverged) return;
-        if (_divergence.TryClearAlarm(_follower.Snapshots.Latest, _follower.Disk.Persisted)) _status.Publish(now);
+        if (!State.IsMetadataOnly && _divergence.TryClearAlarm(_follower.Snapshots.Latest, _follower.Disk.Persisted)) _status.Publish(now);
 
         // A state that has been given up cannot work off its backlog.
         var backlogBytes = _applier.Failure is null ? _follower.Log.BacklogBytes(Applied) : 0;

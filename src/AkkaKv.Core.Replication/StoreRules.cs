@@ -59,6 +59,17 @@ internal class StoreRules : ProtocolRules
     /// <summary>R38: an entry waits a while for a damaged value. Otherwise one bad sector on each server could cost all states.</summary>
     public virtual bool WaitsForRepair => true;
 
+    /// <summary>R38: only what may dirty values waits for a checkpoint, and it is refused before the log while none fits.</summary>
+    public virtual bool AlwaysAppliesDeletions => true;
+
+    /// <summary>
+    /// R19: a backup fails if applying needs the disk space that it keeps. Otherwise a stalled one would stop all writes.
+    /// </summary>
+    public virtual bool EndsReadersForSpace => true;
+
+    /// <summary>R38: dirty values cause a checkpoint only while others must leave memory for them.</summary>
+    public virtual bool CheckpointsOnlyUnderPressure => true;
+
     /// <summary>R23: applying waits while a snapshot or evicted clients still hold memory beyond their share of the heap.</summary>
     public virtual bool WaitsForMemory => true;
 

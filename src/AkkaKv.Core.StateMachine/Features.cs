@@ -90,6 +90,7 @@ internal sealed record Features
         ChargesAllWork = true,
         AmortizesStringGrowth = true,
         LimitsIndexingByHeap = true,
+        ChangesExpiryAlone = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -257,6 +258,9 @@ internal sealed record Features
 
     /// <summary>The <see cref="State.DocumentMemory"/> follows from the logged limits, instead of being fixed.</summary>
     public bool LimitsIndexingByHeap { get; private init; }
+
+    /// <summary>A change of an expiry neither loads a value nor writes it again, see <see cref="State.ExpiryChange"/>.</summary>
+    public bool ChangesExpiryAlone { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

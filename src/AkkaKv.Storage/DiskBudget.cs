@@ -35,11 +35,17 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <summary>The size of the current snapshot.</summary>
     public SnapshotSize Current => snapshots.Measure(log.Base.Index).Current;
 
+    /// <summary>The length of the current snapshot's data files at the last <see cref="Update"/>.</summary>
+    public long DataFileBytes => _holding.Current.DataFileBytes;
+
     /// <summary>True while writes may be waiting, or be refused, until the next snapshot frees space.</summary>
     public bool IsSnapshotAwaited => _isSegmentRefused || Room == DiskRoom.Short || !HasSpaceToApply(State.Size);
 
     /// <summary>True if a replaced snapshot was still being sent at the last <see cref="Update"/>, and kept its space.</summary>
     public bool AwaitsReaders => _holding.AwaitsReaders;
+
+    /// <summary>True if data files have been given up whose space the last <see cref="Update"/> has not seen.</summary>
+    public bool AwaitsDeletions => snapshots.DataFiles.HasUnusedFiles || snapshots.DataFiles.Deletions != _holding.Deletions;
 
     /// <summary>The last checkpoint that this run has begun.</summary>
     public Checkpoint? LastCheckpoint => _lastCheckpoint;
@@ -60,14 +66,14 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         }
     }
 
-    /// <summary>True if the log or the data has changed so much that the reserve must be enlarged.</summary>
+    /// <summary>True if the log or the data has changed so much that the reserve must be enlarged, or files can be deleted.</summary>
     public bool IsUpdateDue
     {
         get
         {
             var (due, size) = (_holding.UpdateDueAt, State.Size);
             return due.Written <= log.Written || due.Bytes <= size.Bytes || due.DirtyOrLargeBytes <= size.DirtyOrLargeBytes
-                || (Room != DiskRoom.Short && !HasSpaceToApply(size));
+                || (Room != DiskRoom.Short && !HasSpaceToApply(size)) || snapshots.DataFiles.HasUnusedFiles;
         }
     }
 
@@ -107,6 +113,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
     /// <param name="awaitsReaders">See <see cref="AwaitsReaders"/>.</param>
     public DiskRoom Update(LogIndex cleanedUpTo, bool awaitsReaders)
     {
+        var deletions = snapshots.DataFiles.Deletions;
         var (written, size, free) = (log.Written, Measure(), files.FindFreeBytes());
         var available = free + _reserve.Bytes;
 
@@ -127,6 +134,7 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
             FreeBytes = free,
             AvailableBytes = available,
             AwaitsReaders = awaitsReaders,
+            Deletions = deletions,
             UpdateDueAt = (written + step, size.State.Bytes + (step / 2), size.State.DirtyOrLargeBytes + step),
         };
         return room;
@@ -202,6 +210,8 @@ internal sealed class DiskBudget(IFileSystem files, StorageOptions options, Snap
         public long? AvailableBytes { get; init; }
 
         public bool AwaitsReaders { get; init; }
+
+        public long Deletions { get; init; }
 
         public (long Written, long Bytes, long DirtyOrLargeBytes) UpdateDueAt { get; init; }
     }

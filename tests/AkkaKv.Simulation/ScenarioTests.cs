@@ -291,6 +291,10 @@ public sealed class ScenarioTests
         Mutant.None, static driver => TieringScenarios.EachServerHasAnotherDamagedValue(driver, isOneWrite: false), TieringScenarios.Plan);
 
     [Fact]
+    public void Damage_is_repaired_while_a_server_is_down() =>
+        Run(Mutant.None, TieringScenarios.DamageWhileAServerIsDown, TieringScenarios.Plan);
+
+    [Fact]
     public void Standby_that_gets_no_votes_is_caught() => AssertCaught(StandbyMutants.NoVotes);
 
     [Fact]

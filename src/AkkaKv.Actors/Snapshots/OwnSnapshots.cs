@@ -14,8 +14,8 @@ namespace AkkaKv.Actors;
 /// <see cref="KeyValueActor"/>, and runs on its thread.
 /// </summary>
 internal sealed class OwnSnapshots(
-    ReplicaOptions options, SnapshotSchedule schedule, ReplicaStorage storage, LogWriter writer, SnapshotFiles files, IActorRef actor,
-    ILoggingAdapter log)
+    ReplicaOptions options, SnapshotSchedule schedule, CheckpointTriggers triggers, ReplicaStorage storage, LogWriter writer,
+    SnapshotFiles files, IActorRef actor, ILoggingAdapter log)
 {
     /// <summary>The first scrub begins, and an incomplete one is repeated, after the interval divided by this number.</summary>
     private const int RetryDivisor = 24;
@@ -23,6 +23,8 @@ internal sealed class OwnSnapshots(
     /// <summary>Shrinking costs many writes, so it is repeated before its interval only if the data has fallen to this share.</summary>
     private const double ShrunkShare = 0.95;
     private static readonly TimeSpan ShrinkInterval = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan SpillPause = TimeSpan.FromSeconds(2);
 
     /// <summary>The time between two warnings that a snapshot does not fit, or cannot be sent.</summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -42,6 +44,9 @@ internal sealed class OwnSnapshots(
     private Instant _mayWarnAt = options.Clock.Now;
     private Instant _mayReportLossAt = options.Clock.Now;
 
+    /// <summary>The end of a <see cref="ValueSpill"/>, or of the pause after a failed one. No snapshot begins before it.</summary>
+    private Instant _spillsUntil = Instant.LongAgo;
+
     /// <summary>When shrinking last began, and the size of the data then.</summary>
     private (Instant At, long Bytes) _shrunk = (Instant.LongAgo, 0);
 
@@ -58,17 +63,23 @@ internal sealed class OwnSnapshots(
         // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
         if (replica.IsReceivingSnapshot || storage.Checkpoints.IsBusy || state.Residency?.IsSettled == false)
             return;
+        if (options.Clock.Now < _spillsUntil)
+            return;
         if (storage.SnapshotSize is { DataFiles: > 0 } current)
             schedule.OnCheckpointSize(size, current.OwnBytes);
         if (replica.AreValuesIntact)
             storage.Snapshots.ReplaceExternalValues(storage.Log.Base.Index);
 
-        // On a short disk, any change makes a snapshot due anyway.
-        var isStill = replica.WaitsForDisk || state.AppliedIndex == storage.Log.Base.Index;
-        var freesSpace = replica.DiskRoom <= DiskRoom.Short && isStill && storage.Checkpoints.CanFreeSpace(state);
-        if (storage.Checkpoints.ContinueShrinking(size) || freesSpace || storage.IsSnapshotDamaged || replica.WantsCheckpoint)
+        var reason = triggers.Find(replica, size);
+        if (reason == CheckpointReason.Memory && !state.Features.HasCheckpoints)
+        {
+            Spill(state);
+            return;
+        }
+
+        if (reason != CheckpointReason.None)
             schedule.OnRequested();
-        schedule.IsAwaited = freesSpace && replica.WaitsForDisk;
+        schedule.IsAwaited = reason == CheckpointReason.DiskSpace && replica.WaitsForDisk;
         if (!schedule.IsDue)
             return;
         if (storage.Checkpoints.MissingBytes(size) is > 0 and var missing)
@@ -81,6 +92,7 @@ internal sealed class OwnSnapshots(
     public void Compact(LogIndex upTo)
     {
         _compactAt = upTo;
+        triggers.OnCompactionRequested();
         if (storage.Log.Base.Index < upTo)
             schedule.OnRequested();
         ReportCompaction();
@@ -162,6 +174,23 @@ internal sealed class OwnSnapshots(
                 SnapshotDamagedException or DamagedDataException => Then(() => OnUnreadable(failure)),
                 _ => new KeyValueActor.Failed(failure),
             });
+    }
+
+    private void Spill(KeyValueState state)
+    {
+        _spillsUntil = Instant.Never;
+        files.SpillAsync(state).PipeTo(
+            actor,
+            success: () => Then(() => _spillsUntil = Instant.LongAgo),
+            failure: failure => failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException
+                ? Then(() => OnSpillFailed(failure))
+                : new KeyValueActor.Failed(failure));
+    }
+
+    private void OnSpillFailed(Exception failure)
+    {
+        log.Warning("Could not move values from memory to the disk: {0}", failure.Message);
+        _spillsUntil = options.Clock.Now + SpillPause;
     }
 
     private void OnTaken(Checkpoint checkpoint, long length, Instant started)

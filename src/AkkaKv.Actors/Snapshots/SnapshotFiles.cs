@@ -36,6 +36,19 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progres
     /// <returns>The snapshot's size.</returns>
     public Task<long> TakeAsync(Checkpoint checkpoint) => StartThread(() => checkpoint.Write(cancellation: closing), out _taking);
 
+    /// <summary>Captures a state on the replica's thread, and writes its dirty values in place of a snapshot.</summary>
+    public Task SpillAsync(KeyValueState state)
+    {
+        var write = storage.Checkpoints.Spill.Begin(state, closing);
+        return StartThread(
+            () =>
+            {
+                write();
+                return 0L;
+            },
+            out _taking);
+    }
+
     /// <summary>Makes one throttled pass of the <see cref="Scrubber"/> at a time, and returns whether it was complete.</summary>
     public Task<bool> ScrubAsync(Func<KeyValueState> state, Action<DamagedDataException> onDamage) =>
         StartThread(() => new Scrubber(storage, onDamage).Run(state, new IoThrottle(Thread.Sleep), closing), out _scrubbing);

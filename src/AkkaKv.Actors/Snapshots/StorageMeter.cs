@@ -33,6 +33,8 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
                 ColdValues = state.Tiers.Stubs,
                 DamagedValues = damagedValues,
                 Misses = values.Misses,
+                Rewrites = values.Rewrites,
+                RewrittenBytes = values.RewrittenBytes,
                 ReadTimes = files.ReadTimes,
             },
         };

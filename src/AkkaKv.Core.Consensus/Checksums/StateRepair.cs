@@ -26,6 +26,12 @@ internal sealed class StateRepair(ConsensusSettings settings)
     private Instant _requestedAt = Instant.LongAgo;
     private Instant _progressAt;
     private int _source;
+
+    /// <summary>
+    /// False if the state has only lost a value to damage. No server is then suspected, so the repair needs no more than catching up does,
+    /// and waits for no server that is down.
+    /// </summary>
+    private bool _hasMismatch;
     private (LogIndex Index, long Ticket) _replacement;
 
     private enum Phase
@@ -49,10 +55,15 @@ internal sealed class StateRepair(ConsensusSettings settings)
     /// <summary>Whether the replica is waiting for a snapshot, and applies nothing.</summary>
     public bool IsFetching => _phase == Phase.Fetching;
 
+    /// <summary>Whether the repair takes its snapshot from a majority that has agreed on a checksum.</summary>
+    public bool IsVerified => IsDiverged && _hasMismatch;
+
     /// <summary>Notes that the current state is wrong.</summary>
+    /// <param name="isDamage">True if it has lost a value, and its checksum has not differed.</param>
     /// <returns>False if that was already known.</returns>
-    public bool OnMismatch()
+    public bool OnMismatch(bool isDamage = false)
     {
+        _hasMismatch = IsVerified || !isDamage;
         if (_phase is Phase.Waiting or Phase.Fetching) return false;
         _phase = Phase.Waiting;
         return true;
@@ -68,7 +79,7 @@ internal sealed class StateRepair(ConsensusSettings settings)
     {
         if (_phase is not (Phase.Waiting or Phase.Fetching)) return null;
         var sources = peers.RemoveAll(peer => peer.Id == settings.Self || !peer.Reachable || round.Diverged.Contains(peer.Id));
-        var isAllowed = (round.IsSameBuild || settings.RepairAcrossBuilds) && !round.IsDisputed;
+        var isAllowed = (round.IsSameBuild || settings.RepairAcrossBuilds || !_hasMismatch) && !round.IsDisputed;
         if (!isAllowed || sources.IsEmpty || backlogBytes > BacklogBytesMax)
         {
             _phase = Phase.Waiting;
@@ -108,7 +119,8 @@ internal sealed class StateRepair(ConsensusSettings settings)
     /// <returns>True if the repair ends now.</returns>
     public bool TryComplete(bool isConfirmed, LogIndex snapshot, long persisted)
     {
-        if (_phase != Phase.Confirming || !isConfirmed || snapshot < _replacement.Index || persisted < _replacement.Ticket) return false;
+        if (_phase != Phase.Confirming || (_hasMismatch && !isConfirmed)) return false;
+        if (snapshot < _replacement.Index || persisted < _replacement.Ticket) return false;
         _phase = Phase.Healthy;
         return true;
     }

@@ -18,6 +18,8 @@ internal abstract class SparseType(ItemType code, string name, int version, stri
 
     public sealed override bool HasOnlyElements => false;
 
+    public sealed override bool ReservesMemory => true;
+
     public sealed override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => key.Length == sizeof(ulong)
         && (Child.OrderOf(key) == SparseValue.HeaderKey ? SizeOf(value) is not null : IsData(Child.OrderOf(key), value));
 

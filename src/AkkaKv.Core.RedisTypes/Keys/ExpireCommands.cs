@@ -26,6 +26,9 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
         return RespNumber.TryParse(arguments[2], out var time) ? Expiry.Check(time, isSeconds, isAbsolute, Name) : Errors.NotAnInteger;
     }
 
+    internal sealed override bool IgnoresValueOf(Item item, RequestArguments arguments, Features features) =>
+        features.ChangesExpiryAlone && ExpiryChange.KeepsValue(item, hasExpiry: true);
+
     internal sealed override void Run(ref Execution x)
     {
         ExpiryConditions.Read(x.Arguments, 3, x.Count, out var conditions);
@@ -42,6 +45,9 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
 internal sealed class Persist() : Operation(
     39, "generic", "PERSIST key", "Removes a key's expiry.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
+    internal override bool IgnoresValueOf(Item item, RequestArguments arguments, Features features) =>
+        features.ChangesExpiryAlone && ExpiryChange.KeepsValue(item, hasExpiry: false);
+
     internal override void Run(ref Execution x)
     {
         var target = x.LookupForWrite(x[1], ItemAccess.View);

@@ -68,7 +68,7 @@ internal sealed class XRead() : Operation(
         {
             var isSymbolic = i >= ids && (IsNow(arguments[i]) || IsLast(arguments[i]));
             var item = isSymbolic ? state.Find(arguments[i - (arguments.Count - ids)], database, ItemAccess.Copy) : null;
-            if (item is ColdItem cold) item = values is null ? cold.Pin() : values.Find(cold, ItemAccess.Copy);
+            if (item is ColdItem cold) item = values is null ? cold.Load(ItemAccess.Copy) : values.Find(cold, ItemAccess.Copy);
             var stream = isSymbolic ? StreamReadOptions.StreamIn(item) : null;
             var stays = !isSymbolic || (IsLast(arguments[i]) && stream?.Count > 0);
             resolved.Add(stays ? arguments[i] : (stream?.Metadata ?? StreamMetadata.None).Last.Format(text));

@@ -23,6 +23,9 @@ internal enum ApplyWait : byte
     /// <summary>The entry's cold values are being loaded or repaired (rule R38).</summary>
     Values,
 
+    /// <summary>A replayed query would otherwise build its index from cold values, although a saved one is being read (rule R34).</summary>
+    IndexFile,
+
     /// <summary>The work between entries comes first: expiry, snapshots and dropping values.</summary>
     Maintenance,
 }
@@ -41,6 +44,8 @@ internal readonly record struct ApplyConditions
     public bool ValuesExceedMemory { get; init; }
 
     public bool IsMaintenanceDue { get; init; }
+
+    public bool AwaitsIndexFile { get; init; }
 
     /// <summary>While the entry's values are missing, the time of the next attempt; never if a load will report its end.</summary>
     public Instant? ValuesMissingUntil { get; init; }
@@ -68,6 +73,7 @@ internal readonly record struct ApplyVerdict(ApplyWait Wait, Instant? Until = nu
         { ClientsExceedShare: true } => new(ApplyWait.Clients, now + PollInterval),
         { ValuesExceedMemory: true } => new(ApplyWait.Checkpoint, now + PollInterval),
         { IsMaintenanceDue: true } => new(ApplyWait.Maintenance),
+        { AwaitsIndexFile: true } => new(ApplyWait.IndexFile, now + PollInterval),
         { ValuesMissingUntil: { } until } => new(ApplyWait.Values, until),
         _ => new(ApplyWait.None, IsOffThread: conditions.MayBlock),
     };

@@ -20,6 +20,9 @@ internal sealed class LogApplier(
     /// <summary>The time of the first verdict that has made the next entry wait; null if it has not waited.</summary>
     private Instant? _waitingSince;
 
+    /// <summary>When the replay has reached its first query of an index that is not built.</summary>
+    private Instant? _firstQueryAt;
+
     public ApplyGate Gate { get; } = new(settings, rules, clock);
 
     public KeyValueState State { get; private set; } = Configure(state, settings, values);
@@ -90,7 +93,7 @@ internal sealed class LogApplier(
 
         // The gate may use the state only while no other thread does.
         if (Decide(new ApplyConditions { IsExecuting = IsBusy, ValuesMissingUntil = missingUntil }).Waits) return false;
-        if (Decide(Gate.Measure(State)).Waits) return false;
+        if (Decide(Gate.Measure(State, follower.Entries[Applied.Next])).Waits) return false;
 
         settings.Heap.CollectGarbage();
         var bytes = 0L;
@@ -118,7 +121,7 @@ internal sealed class LogApplier(
     public bool StepDerivedState()
     {
         if (State.IsMetadataOnly) return false;
-        if (Gate.Residency.MustWait(State)) return true;
+        if (Gate.Residency.IsExceeded(State)) return true;
         var (derived, mayBuild) = (State.Derived, !State.IsReplaying);
         if (derived.DamagedValue is { } damaged && State.Residency?.Find(damaged) is not null) return false;
         derived.DamagedValue = null;
@@ -149,7 +152,7 @@ internal sealed class LogApplier(
     {
         _isResting = false;
         if (IsBusy) Gate.Views.Collect(State);
-        else Gate.Views.Check(State);
+        else Gate.OnFlushed(State, follower.Disk.Room);
     }
 
     /// <summary>Completes the large work, which the host has executed.</summary>
@@ -171,11 +174,13 @@ internal sealed class LogApplier(
     private bool TryApply(Entry entry)
     {
         var isLarge = State.IsLarge(entry, out var isUpload);
-        var isMaintenanceDue = Gate.Residency.MustWait(State) || (_isResting && (isLarge || State.HasColdValues));
-        EntryValues? needed = isMaintenanceDue ? null : _loader.Prepare(entry, State);
+        var isMaintenanceDue = Gate.LacksMemoryFor(entry, State) || (_isResting && (isLarge || State.HasColdValues));
+        var awaitsFile = isLarge && AwaitsIndexFile(entry);
+        EntryValues? needed = isMaintenanceDue || awaitsFile ? null : _loader.Prepare(entry, State);
         var verdict = Decide(new ApplyConditions
         {
             IsMaintenanceDue = isMaintenanceDue,
+            AwaitsIndexFile = awaitsFile,
             ValuesMissingUntil = needed == EntryValues.Loading ? _loader.WaitsUntil : null,
             MayBlock = isLarge || needed == EntryValues.Unknown,
         });
@@ -192,6 +197,10 @@ internal sealed class LogApplier(
         _loader.EndEntry(State);
         return true;
     }
+
+    private bool AwaitsIndexFile(Entry entry) =>
+        entry.Index <= State.ReplayedUpTo && State.HasColdValues && State.MayQuery(entry)
+        && State.Derived.FileWaitMax is { Ticks: > 0 } timeMax && clock.Now < (_firstQueryAt ??= clock.Now) + timeMax;
 
     private ApplyVerdict Decide(in ApplyConditions conditions)
     {

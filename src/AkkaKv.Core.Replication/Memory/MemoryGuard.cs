@@ -64,7 +64,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, StoreRules rules
         // With tiering, large collections lower the limit only when the always-resident data takes the share of the values.
         var servers = WantedAt(state, now).Servers;
         var collectionBytes = state.IsTiered
-            ? state.Tiers.AlwaysResidentCollectionBytes - MemoryUse.ValueShareOf(servers.MaxBeside(0))
+            ? state.Tiers.AlwaysResidentCollectionBytes - DataLimits.ValueShareOf(servers.MaxBeside(0))
             : state.LargeCollectionBytes;
         return new(servers.MaxBeside(collectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
     }

@@ -40,6 +40,9 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     /// <summary>True if applying will wait for all of the server's next snapshot.</summary>
     public bool AwaitsNextSnapshot => _interruptions > InterruptionsMax;
 
+    /// <summary>True if a reader <see cref="OldVersionReader.KeepsFiles"/>.</summary>
+    public bool KeepFiles => _readers.Exists(static reader => reader is { HasEnded: false, KeepsFiles: true });
+
     /// <summary>One long string may exceed the share, so the readers also borrow from the clients.</summary>
     private long LeftBytes => heap.LeftOf(HeapShare.OldVersions) + heap.BorrowableClientBytes;
 
@@ -92,6 +95,14 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
         _waitingSince = null;
         foreach (var reader in _readers) reader.RetainedBytesMax = reader.RetainedBytes + AllowanceOfEach;
         return false;
+    }
+
+    /// <summary>Makes the readers fail that keep data files on disk (rule R19).</summary>
+    public void AbandonReadersOfFiles(KeyValueState state)
+    {
+        Collect(state);
+        foreach (var reader in _readers.Where(static reader => reader is { HasEnded: false, KeepsFiles: true }))
+            reader.Abandon(OldVersionReader.DiskIsFull);
     }
 
     private void Count()

@@ -28,7 +28,7 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     /// <summary>See <see cref="StateRepair.OnReplaced"/>.</summary>
     public void OnSnapshotInstalled(LogIndex index, long ticket)
     {
-        _isCopy = !Repair.IsDiverged;
+        _isCopy = !Repair.IsVerified;
         Repair.OnReplaced(index, ticket);
     }
 
@@ -58,7 +58,7 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     /// <param name="failure">See <see cref="LogApplier.Failure"/>.</param>
     public bool TryRaiseAlarm(ColdValueException? failure)
     {
-        if ((_detector.Mismatch is null && failure is null) || !Repair.OnMismatch()) return false;
+        if ((_detector.Mismatch is null && failure is null) || !Repair.OnMismatch(isDamage: !HasMismatch)) return false;
         ready.Notices.Add(
             _detector.Mismatch is { } found ? new StoreNotice.StateDiverged(found) : new StoreNotice.StateUnreadable(failure!.Message));
         return true;

@@ -24,6 +24,12 @@ internal sealed record TieringStatus
     /// <inheritdoc cref="ValueStore.Misses"/>
     public long Misses { get; init; }
 
+    /// <inheritdoc cref="ValueStore.Rewrites"/>
+    public long Rewrites { get; init; }
+
+    /// <inheritdoc cref="ValueStore.RewrittenBytes"/>
+    public long RewrittenBytes { get; init; }
+
     /// <summary>The durations of all disk reads of cold values, including those for writes, backups and cleaning.</summary>
     public Histogram ReadTimes { get; init; } = new();
 }

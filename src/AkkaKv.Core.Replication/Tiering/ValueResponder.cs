@@ -58,7 +58,7 @@ internal sealed class ValueResponder(Ready ready)
             var (from, request) = next;
             _keyBytes -= request.Key.Length;
             if (request.Epoch != epoch || Find(request, state) is not { } item) continue;
-            batch.Add((from, request.Id, item is ColdItem ? item : item.Pin()));
+            batch.Add((from, request.Id, item.Pin()));
             bytes += item.MemoryBytes;
         }
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
@@ -14,15 +13,17 @@ internal static class IndexFile
     public static ulong SeedOf(LiveIndex index, ulong build) => index.Comparer.Hash.Compute(index.Encoded) ^ build;
 
     /// <exception cref="IndexVersionReleasedException">The version was released meanwhile.</exception>
-    public static void Write(IndexSnapshot index, IndexSummary summary, BlockStream output)
+    /// <param name="hasTiering">True if neither saving nor loading may read the values that can be cold.</param>
+    public static void Write(IndexSnapshot index, IndexSummary summary, bool hasTiering, BlockStream output)
     {
-        var (content, hasher) = (index.Content!, new DocumentHasher(index.Listed!.Index.Comparer.Hash));
+        var (content, hasher) = (index.Content!, HasherOf(index.Listed!.Index));
         output.Write(MemoryMarshal.AsBytes([summary.Documents, summary.LastId, summary.ContentBytes, summary.Version]));
         for (var id = content[IndexTree.Ids].First; id.IsFound; id.MoveNext())
         {
             Invariant.Holds(content.Documents.TryGet(id.Key[sizeof(uint)..], out var record));
-            if (hasher.FingerprintOf(index.Load(new DocumentRecord(record).Key)) is { } fingerprint)
-                output.Add(id.Key, MemoryMarshal.AsBytes([fingerprint]));
+            var key = new DocumentRecord(record).Key;
+            var found = (hasTiering ? hasher.OutlineFingerprintOf(index.FindStored(key)) : null) ?? hasher.FingerprintOf(index.Load(key));
+            if (found is { } fingerprint) output.Add(id.Key, MemoryMarshal.AsBytes([fingerprint]));
         }
 
         output.EndTree();
@@ -41,10 +42,11 @@ internal static class IndexFile
             : null;
 
     /// <summary>Returns null if the file is damaged or foreign.</summary>
-    public static LoadedIndex? Read(BlockStream input, IndexDefinition definition, KeyHash hash)
+    public static LoadedIndex? Read(BlockStream input, LiveIndex index)
     {
         if (ReadSummary(input) is not { } summary || !input.TryReadTree(out var fingerprints)) return null;
-        var content = new IndexContent(definition) { LastId = summary.LastId, Unmatched = new IdSet(summary.Documents, summary.LastId) };
+        var unmatched = new IdSet(summary.Documents, summary.LastId);
+        var content = new IndexContent(index.Definition) { LastId = summary.LastId, Unmatched = unmatched };
         foreach (var tree in SavedTreesOf(content))
         {
             if (!input.TryReadTree(out content[tree])) return null;
@@ -57,8 +59,10 @@ internal static class IndexFile
             content.CountWords(new DocumentRecord(document.Value), sign: 1);
         }
 
-        return new LoadedIndex(content, new DocumentHasher(hash), summary.MatchingBytes) { Fingerprints = fingerprints };
+        return new LoadedIndex(content, HasherOf(index), summary.MatchingBytes) { Fingerprints = fingerprints };
     }
+
+    private static DocumentHasher HasherOf(LiveIndex index) => new(index.Comparer.Hash, index.ReplacedAt);
 
     /// <summary>The other trees name documents by their keys. The build fills them again.</summary>
     private static IEnumerable<IndexTree> SavedTreesOf(IndexContent content) => Enumerable.Range(0, content.TreeCount)

@@ -27,7 +27,19 @@ internal sealed class LoadedIndex(IndexContent content, DocumentHasher hasher, l
     public bool TryMatch(CollectionItem document, ref long work)
     {
         if (hasher.FingerprintOf(document) is not { } fingerprint) return false;
-        work -= MatchCost + (document.Elements.Bytes / HashedBytesPerElement);
+        work -= document.Elements.Bytes / HashedBytesPerElement;
+        return TryMatch(document, fingerprint, ref work);
+    }
+
+    /// <summary>
+    /// Like <see cref="TryMatch(CollectionItem, ref long)"/>, for a document that was saved with tiering. It reads no value.
+    /// </summary>
+    public bool TryMatchOutline(Item document, ref long work) =>
+        hasher.OutlineFingerprintOf(document) is { } fingerprint && TryMatch(document, fingerprint, ref work);
+
+    private bool TryMatch(Item document, ulong fingerprint, ref long work)
+    {
+        work -= MatchCost;
         var start = IndexContent.IdKey(stackalloc byte[sizeof(uint) + DocumentId.Bytes], document.Hash, id: 0);
         for (var saved = Fingerprints.Find(start); saved.MoveNext() && saved.Key.StartsWith(start[..sizeof(uint)]);)
             if (MemoryMarshal.Read<ulong>(saved.Value) == fingerprint) return content.Unmatched!.Remove(DocumentId.In(saved.Key));

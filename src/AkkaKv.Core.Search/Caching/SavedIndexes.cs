@@ -58,7 +58,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
     {
         var isComplete = !state.IsMetadataOnly && !state.IsReplaying && state.AppliedIndex != LogIndex.Zero
             && state.Indexes.Catalog.IsPublished;
-        var all = state.Indexes.Catalog.All;
+        var (isListed, all) = (state.Indexes.Catalog.IsPublished, state.Indexes.Catalog.All);
         if (usableDiskBytes < 0 && !IsEmpty)
         {
             report("The saved search indexes are deleted, because the disk is nearly full");
@@ -67,6 +67,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
 
         // All are offered before one is read, so that they share a scan.
         foreach (var listed in all.Where(static one => !one.Index.IsBuilt && !one.Index.WasOffered)) Offer(state, listed);
+        if (isListed || IsEmpty) state.Indexes.OnFilesOffered();
         foreach (var listed in all)
             if (listed.Index.Load is { HasEnded: false, IsAccepted: true } load) load.End(Read(state, listed, load));
         if (all.Any(static one => one.Index is { IsBuilt: false, Load.HasEnded: false })) return true;
@@ -110,7 +111,7 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         var index = listed.Index;
         if (!All.TryGetValue(NameOf(listed), out var saved) || saved.Summary != load.Summary) return null;
         var loaded = ReadOrDelete(
-            listed, input => IndexFile.Read(input, index.Definition, index.Comparer.Hash),
+            listed, input => IndexFile.Read(input, index),
             isWanted: () => index.Load == load && !state.Indexes.IsClosed);
         if (loaded is null) return null;
         (saved.Lineage, saved.CheckedAt) = (loaded.Content.Lineage, LogIndex.Zero);
@@ -156,7 +157,9 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
             var next = new IndexSummary(content.Documents.Count, content.LastId, content.HeapBytes, applied.Value);
             if (next.Bytes > usableDiskBytes || !IsWanted() || All.GetValueOrDefault(name)?.IsOutdatedBy(content, applied) == false) return;
             summary = next;
-            isSaved = files.TryWrite(name, next.Bytes, output => IndexFile.Write(index, next, Open(output, listed.Index, IsWanted)));
+            var hasTiering = state.Residency is { HasTiering: true };
+            isSaved = files.TryWrite(
+                name, next.Bytes, output => IndexFile.Write(index, next, hasTiering, Open(output, listed.Index, IsWanted)));
             if (isSaved) All[name] = new SavedIndex { Summary = next, Lineage = content.Lineage };
         });
         return summary is null ? 0 : Math.Max(isSaved ? 1 : RetryMilliseconds, summary.Bytes / BytesPerMillisecond);

@@ -13,6 +13,9 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
 
     public bool IsEmpty => _unbuilt.Count == 0;
 
+    /// <summary>True if a saved index is on offer, or is being read.</summary>
+    public bool AwaitsFile => _unbuilt.Exists(static one => one.Index.Load is not null);
+
     /// <summary>True if a build is paused for lack of memory. For any thread.</summary>
     public bool LacksMemory => _lacksMemory;
 
@@ -31,7 +34,7 @@ internal sealed class BuildQueue(IndexMaintainer maintainer, IndexMemory memory)
             .OrderByDescending(static one => one.Index.Progress).ThenBy(static one => one.IsNew));
     }
 
-    /// <summary>Continues the builds that have bytesMax, and publishes what is current. Returns false if it did no work.</summary>
+    /// <summary>Continues the builds that fit into memory, and publishes what is current. Returns false if it did no work.</summary>
     public bool Build(long workMax)
     {
         if (_unbuilt.Count == 0 && !_lacksMemory) return false;

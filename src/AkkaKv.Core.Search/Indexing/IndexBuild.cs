@@ -12,6 +12,7 @@ internal sealed class IndexBuild
     private const int SliceWork = 10_000;
 
     private readonly IndexContent _content;
+    private readonly IndexWorkspace _workspace;
     private readonly BatchWriter _batch;
     private readonly DocumentUpdate _update;
     private readonly Queue<CollectionItem> _documents = [];
@@ -21,6 +22,7 @@ internal sealed class IndexBuild
     {
         Loaded = loaded;
         _content = content;
+        _workspace = workspace;
         _batch = new BatchWriter(content, workspace);
         _update = new DocumentUpdate(content, _batch, workspace);
     }
@@ -43,6 +45,15 @@ internal sealed class IndexBuild
     public long MemoryBytes => _batch.MemoryBytes + _update.MemoryBytes + _copiedBytes;
 
     public bool HasDocuments => _documents.Count > 0 || !_update.IsDone;
+
+    /// <summary>Returns true if the loaded contents have a document that may be cold, so that it need not be added.</summary>
+    public bool TryKeep(Item document, ref long work)
+    {
+        // A query can finish a build in the middle of an entry, which may write the document again under the same version.
+        if (document.Version == _workspace.LastEntry || Loaded?.TryMatchOutline(document, ref work) != true) return false;
+        _content.DocumentBytes += IndexContent.SizeOf(document);
+        return true;
+    }
 
     /// <param name="isCopy">True if the key table does not have this object, so that its memory counts here.</param>
     public void Add(CollectionItem document, bool isCopy)

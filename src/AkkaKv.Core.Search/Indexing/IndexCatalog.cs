@@ -64,7 +64,11 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         // Definitions may fill the heap, so the index of a new table shares that of the previous one.
         var encoded = similar?.Encoded ?? entry.Content.ToArray();
         var definition = similar?.Definition ?? DefinitionCodec.Decode(encoded)!;
-        var index = new LiveIndex(encoded, definition, table, maintainer.Workspace, maintainer.Readers) { Name = name.ToArray() };
+        var index = new LiveIndex(encoded, definition, table, maintainer.Workspace, maintainer.Readers)
+        {
+            Name = name.ToArray(),
+            ReplacedAt = databases.Removals.ReplacedAt(0),
+        };
         ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);

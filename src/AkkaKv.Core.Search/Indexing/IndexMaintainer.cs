@@ -25,6 +25,10 @@ internal class IndexMaintainer : DerivedState
     /// <summary>The most indexes whose state one proposal announces, so that it stays small.</summary>
     private const int AnnouncementsMax = 64;
 
+    /// <summary>How long a replay waits for the offer of saved indexes, and for their files to be read.</summary>
+    private static readonly TimeSpan OfferWaitMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadWaitMax = TimeSpan.FromMinutes(5);
+
     private readonly Databases _databases;
     private readonly IndexMemory _memory;
     private readonly BuildQueue _builds;
@@ -42,6 +46,7 @@ internal class IndexMaintainer : DerivedState
     private bool _isOffThread;
     private bool _mustRecount;
     private volatile bool _isClosed;
+    private volatile bool _areFilesOffered;
 
     public IndexMaintainer(Databases databases, KeyHash hash)
     {
@@ -96,6 +101,11 @@ internal class IndexMaintainer : DerivedState
     public override bool DelaysEntries => HoldsWrites || IsCrowded;
 
     public override bool NeedsLongStep => Reading.IsBlocking;
+
+    public override TimeSpan FileWaitMax => _builds.IsEmpty ? TimeSpan.Zero
+        : !_areFilesOffered ? OfferWaitMax
+        : _builds.AwaitsFile ? ReadWaitMax
+        : TimeSpan.Zero;
 
     /// <inheritdoc cref="BuildQueue.LacksMemory"/>
     public bool LacksMemory => _builds.LacksMemory;
@@ -180,6 +190,7 @@ internal class IndexMaintainer : DerivedState
     public override void BeginEntry(Entry entry, Features features, bool isOffThread)
     {
         Workspace.Features = features;
+        Workspace.LastEntry = entry.Index;
         if (!Catalog.IsPublished) Refresh();
         Charges.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
@@ -257,7 +268,7 @@ internal class IndexMaintainer : DerivedState
         _memory.UpdateLimits();
         Reading.Work = DocumentValues.WorkMax;
 
-        // An entry never waits for a file.
+        // An entry that has begun never waits for a file.
         if (index.Load is { IsAccepted: true } load) StartOver(index, load.HasEnded ? load.Result : null);
         while (!IsReadyForLog(index) && !(index.OnlyGrows && Bytes() > bytesMax))
         {
@@ -318,6 +329,9 @@ internal class IndexMaintainer : DerivedState
         index.IsScheduled = true;
         _changed.Add(index);
     }
+
+    /// <summary>Notes that each index with a saved file has got its <see cref="LiveIndex.Load"/>. For any thread.</summary>
+    public void OnFilesOffered() => _areFilesOffered = true;
 
     /// <summary>Has the queue of builds and the sums of memory computed again before their next use.</summary>
     public void Invalidate() => _mustRecount = true;

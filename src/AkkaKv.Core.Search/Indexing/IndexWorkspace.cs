@@ -25,6 +25,9 @@ internal sealed class IndexWorkspace(KeyComparer comparer, PagePool pages)
     /// <summary>The features with which the last entry began. They decide its charges.</summary>
     public Features Features { get; set; } = Features.Current;
 
+    /// <summary>The entry that is being applied, or was last.</summary>
+    public LogIndex LastEntry { get; set; }
+
     /// <summary>The limit of <see cref="HeapShare.Indexing"/>, by which the buffers are sized.</summary>
     public long BytesMax { get; set; } = long.MaxValue;
 

@@ -83,8 +83,8 @@ internal sealed class KeyScan
         CollectionItem? document = null;
         foreach (var index in ((PrefixRouter)_table.Observer!).IndexesOf(item.Key))
         {
-            if (index.Scan != this || index.Definition.KeyType != item.Type) continue;
-            if (!index.Building!.HasDocuments) _busy.Push(index);
+            if (index.Scan != this || index.Definition.KeyType != item.Type || index.Building!.TryKeep(item, ref work)) continue;
+            if (!index.Building.HasDocuments) _busy.Push(index);
             index.Building.Add(document ??= LiveIndex.Pin(item, ref work), isCopy: item is not CollectionItem);
         }
     }

@@ -51,8 +51,7 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
         if (loads.IsOverdrawn) return true;
         var key = new DocumentKey(table, large.Hash, large.KeyArray!);
         ref var original = ref CollectionsMarshal.GetValueRefOrAddDefault(_originals, key, out var exists);
-        if (!exists && PrefixRouter.IsDocument(old))
-            original = table.Heap.StubOf(old) ?? table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
+        if (!exists && PrefixRouter.IsDocument(old)) original = table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
         return true;
     }
 
@@ -71,12 +70,12 @@ internal sealed class LargeDocumentWrites(LoadBudget loads)
         foreach (var ((table, hash, key), original) in _originals)
         {
             var item = table.FindStored(key, hash);
-            var current = PrefixRouter.IsDocument(item) ? (CollectionItem)item.Pin() : null;
+            var current = PrefixRouter.IsDocument(item) ? (CollectionItem)ColdItem.LoadAndPin(item) : null;
             var isRolledBack = current is not null && current.Version == original?.Version && current.Version != entry;
             foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
             {
                 if (index.IsDropped) continue;
-                var before = (CollectionItem?)original?.Pin();
+                var before = original is null ? null : (CollectionItem)ColdItem.LoadAndPin(original);
 
                 // A command that was rolled back as too large is submitted again. A worst-case debt would then exceed its budget.
                 if (Compare(index, before, current, workMax / 4, ref work) is { } change) weight += change;

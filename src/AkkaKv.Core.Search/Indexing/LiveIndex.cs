@@ -69,6 +69,9 @@ internal sealed class LiveIndex
 
     public required byte[] Name { get; init; }
 
+    /// <summary>The last entry that had flushed, swapped or restored the database when the index got its <see cref="Table"/>.</summary>
+    public LogIndex ReplacedAt { get; init; }
+
     /// <summary>The stored form of the <see cref="Definition"/>.</summary>
     public byte[] Encoded { get; }
 
@@ -184,13 +187,13 @@ internal sealed class LiveIndex
 
     /// <summary>Returns a version of a table's document that never changes.</summary>
     public static CollectionItem Pin(KeyTable table, Item document) =>
-        (CollectionItem)table.Heap.Read(document.Location.Address, document.Hash)!.Pin();
+        (CollectionItem)ColdItem.LoadAndPin(table.Heap.Read(document.Location.Address, document.Hash)!);
 
     /// <summary>Pins a document for indexing, and subtracts the work of loading it if it is cold.</summary>
     public static CollectionItem Pin(Item document, ref long work)
     {
         if (document is ColdItem) work -= ValueLoad.WorkOf(document) / Limits.ElementWorkBytes;
-        return (CollectionItem)document.Pin();
+        return (CollectionItem)ColdItem.LoadAndPin(document);
     }
 
     /// <summary>Estimates the memory that the index has for one of its documents.</summary>

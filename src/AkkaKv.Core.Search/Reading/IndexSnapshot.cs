@@ -80,9 +80,14 @@ internal sealed class IndexSnapshot : IDerivedView
             current = Table.Load(cold, ItemAccess.Copy);
         }
 
-        Volatile.ReadBarrier();
-        if (_entered is null || Parts.Superseded is not { IsEmpty: false } superseded) return (CollectionItem)current!;
-        return superseded.TryGetValue(key.ToArray(), out var old) ? old.Document : (CollectionItem)current!;
+        return FindSuperseded(key) ?? (CollectionItem)current!;
+    }
+
+    /// <summary>Like <see cref="Load"/>, but returns the stub of a cold document.</summary>
+    public Item FindStored(ReadOnlySpan<byte> key)
+    {
+        var current = Table.FindStored(key, Table.Hash(key), ItemAccess.Copy);
+        return FindSuperseded(key) ?? current!;
     }
 
     public void ThrowIfReleased()
@@ -94,5 +99,12 @@ internal sealed class IndexSnapshot : IDerivedView
     {
         _entered?.Ownership.ExitRead();
         _entered = null;
+    }
+
+    private CollectionItem? FindSuperseded(ReadOnlySpan<byte> key)
+    {
+        Volatile.ReadBarrier();
+        if (_entered is null || Parts.Superseded is not { IsEmpty: false } superseded) return null;
+        return superseded.TryGetValue(key.ToArray(), out var old) ? old.Document : null;
     }
 }

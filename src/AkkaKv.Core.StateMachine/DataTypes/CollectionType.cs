@@ -38,6 +38,9 @@ internal abstract class CollectionType(ItemType code, string name, KeyEvents eve
     /// <summary>True if a value without auxiliary elements has no index, so that a small one loads as a copy of its bytes.</summary>
     public virtual bool HasOnlyElements => false;
 
+    /// <summary>True if a value can have <see cref="ICollectionIndex.ReservedBytes"/>.</summary>
+    public virtual bool ReservesMemory => false;
+
     /// <summary>Returns true if a value may have these numbers of elements and auxiliary elements.</summary>
     public bool IsShape(long elements, long auxiliary) =>
         MayBeEmpty ? elements >= 0 && auxiliary > 0 : elements > 0 && (auxiliary == 0 || (auxiliary > 0 && Auxiliary is not null));

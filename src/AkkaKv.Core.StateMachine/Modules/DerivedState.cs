@@ -31,6 +31,9 @@ internal class DerivedState
     /// <summary>True if the next <see cref="Step"/> can make progress only off the replica's thread.</summary>
     public virtual bool NeedsLongStep => false;
 
+    /// <summary>How long after a start a query in the log gains from waiting for saved files; zero once none can come.</summary>
+    public virtual TimeSpan FileWaitMax => TimeSpan.Zero;
+
     /// <summary>Set while a key is being expired or evicted. No client waits for that, so its processing may be postponed.</summary>
     public bool IsRemoving { get; set; }
 

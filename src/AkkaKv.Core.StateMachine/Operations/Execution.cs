@@ -221,6 +221,8 @@ internal ref struct Execution
     public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key, ItemAccess access = ItemAccess.Open)
     {
         var target = Keyspace.LookupStored(key, Log.ExpiryTime, access);
-        return target.Item is ColdItem && _operation?.IgnoresValues(Arguments) != true ? target.Loaded(access) : target;
+        return target.Item is ColdItem stub && _operation?.IgnoresValueOf(stub, Arguments, Features) != true
+            ? target.Loaded(access)
+            : target;
     }
 }

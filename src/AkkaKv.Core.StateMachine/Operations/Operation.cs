@@ -134,6 +134,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>Returns true if a valid request reads no value of its keys, so that cold ones need not be loaded (rule R38).</summary>
     internal virtual bool IgnoresValues(RequestArguments arguments) => false;
 
+    /// <summary>Like <see cref="IgnoresValues"/>, for one key of a command in the log. The item may be a stub.</summary>
+    internal virtual bool IgnoresValueOf(Item item, RequestArguments arguments, Features features) => IgnoresValues(arguments);
+
     internal virtual ValueUse ValueUse => ValueUse.All;
 
     /// <summary>Returns the feature level that a valid request needs.</summary>

@@ -202,6 +202,22 @@ public sealed partial class KeyValueState
         return isDelayed;
     }
 
+    /// <summary>Returns true if an entry has a query of derived state, or a script, which may call one.</summary>
+    internal bool MayQuery(Entry entry)
+    {
+        for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
+        {
+            for (var commands = request.Commands; _reader.TryRead(ref commands, out var command);)
+            {
+                if (command.Operation.MayUseDerivedState) return true;
+                foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments, _queuedReader))
+                    if (inner.Operation.MayUseDerivedState) return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>
     /// The first half of <see cref="Apply"/>, which may run on another thread. Until <see cref="Publish"/>, the replica's thread may only
     /// mark and truncate entries, and use the members for readers.
@@ -335,7 +351,7 @@ public sealed partial class KeyValueState
     /// <summary>Opens the view of a checkpoint. Each capture must be ended before the next checkpoint begins.</summary>
     internal (PointInTimeView View, List<TableCapture> Tables) OpenCheckpoint(CleaningPlan plan)
     {
-        Invariant.Holds(!IsMetadataOnly && Features.HasCheckpoints);
+        Invariant.Holds(!IsMetadataOnly);
         var view = OpenViewWithoutItems();
         var tables = Tables.Select(found => view.Capture(found.Database, found.Table, plan, Residency?.Values)).ToList();
         _databases.Views.Add(view);
@@ -508,22 +524,6 @@ public sealed partial class KeyValueState
         var scope = WrittenKeys.Collect(command, _queuedReader, new KeyMarker(this, index));
         if ((scope & WriteScope.AllKeys) != 0) _pending.MarkAll(index);
         if ((scope & WriteScope.Users) != 0) Volatile.Write(ref _usersPending, index.Value);
-    }
-
-    /// <summary>Returns true if an entry has a query of derived state, or a script, which may call one.</summary>
-    private bool MayQuery(Entry entry)
-    {
-        for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
-        {
-            for (var commands = request.Commands; _reader.TryRead(ref commands, out var command);)
-            {
-                if (command.Operation.MayUseDerivedState) return true;
-                foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments, _queuedReader))
-                    if (inner.Operation.MayUseDerivedState) return true;
-            }
-        }
-
-        return false;
     }
 
     private void ApplyBarrier(Entry entry)

@@ -185,7 +185,9 @@ public sealed partial class KeyValueState : IWholeState
     public long MemoryBytes => StoredBytes + Derived.MemoryBytes + SurplusSlabBytes;
 
     /// <summary>What <see cref="MemoryBytes"/> takes of this server's heap. That is less if values stay cold.</summary>
-    internal long ResidentBytes => MemoryBytes + (Residency is { HasTiering: true } residency ? residency.OwnBytes - Tiers.SavedBytes : 0);
+    internal long ResidentBytes => Residency is { HasTiering: true } residency && Tiers is var tiers
+        ? MemoryBytes + residency.OwnBytes + tiers.OverrideBytes - tiers.SavedBytes
+        : MemoryBytes;
 
     /// <summary>
     /// The part of <see cref="MemoryBytes"/> that counts toward <c>max-memory</c>. With tiering, that is what can never be cold, and the
@@ -220,7 +222,10 @@ public sealed partial class KeyValueState : IWholeState
     internal bool IsTiered => Parts.MemoryLimits.Published?.Value.Servers.IsTiered == true;
 
     /// <summary>What the data takes on disk.</summary>
-    internal StateSize Size => _databases.Size + StateSize.Dirty(_sessions.MemoryBytes) + StagedSize;
+    internal StateSize Size => _databases.Size + StateSize.Dirty(_sessions.MemoryBytes) + StagedSize + OverridesSize;
+
+    /// <summary>Every checkpoint writes all <see cref="ExpiryOverride"/>s, as it may write all large values.</summary>
+    private StateSize OverridesSize => Residency?.OverrideBytesMax is > 0 and var bytes ? new(bytes, 0, LargeBytes: bytes) : default;
 
     /// <summary>A restore ends by taking over whole tables with their files, but a slot move by copying each key.</summary>
     private StateSize StagedSize => Staging.Area is not { } area ? default : Shard?.Incoming is null ? area.Size : area.Size.AsLarge();
@@ -340,7 +345,7 @@ public sealed partial class KeyValueState : IWholeState
     /// copy. A collection that is being written returns null, and validation then fails.
     /// </summary>
     public Item? Find(ReadOnlySpan<byte> key, int database = 0) =>
-        Find(key, database, ItemAccess.Copy) is var item && item is ColdItem ? item.Pin() : item;
+        Find(key, database, ItemAccess.Copy) is var item && item is ColdItem cold ? cold.Load(ItemAccess.Copy) : item;
 
     /// <summary>Like the public overload, but the result may be a <see cref="ColdItem"/>.</summary>
     internal Item? Find(ReadOnlySpan<byte> key, int database, ItemAccess access)
@@ -354,7 +359,7 @@ public sealed partial class KeyValueState : IWholeState
     /// access the elements of the result.
     /// </summary>
     public Item? Peek(ReadOnlySpan<byte> key, int database = 0) =>
-        Peek(key, database, ItemAccess.Copy) is var item && item is ColdItem ? item.Pin() : item;
+        Peek(key, database, ItemAccess.Copy) is var item && item is ColdItem cold ? cold.Load(ItemAccess.Copy) : item;
 
     /// <summary>Like the public overload, but the result may be a <see cref="ColdItem"/>.</summary>
     internal Item? Peek(ReadOnlySpan<byte> key, int database, ItemAccess access)

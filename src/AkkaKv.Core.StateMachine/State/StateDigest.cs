@@ -90,9 +90,13 @@ internal sealed class StateDigest
     /// <summary>Adds an item by its hash.</summary>
     public void AddItem(int database, ulong hash) => _databases[database] = unchecked(_databases[database] + hash);
 
-    public void AddFile(DataFile file) => Add(
-        "data files", file.Live, file.Database, file.Id.Checkpoint.Value, (long)file.Id.Hash, file.Length, file.KeysOffset, file.Count,
-        file.ItemBytes);
+    public void AddFile(DataFile file, ReadOnlySpan<byte> overrides)
+    {
+        Add(
+            "data files", file.Live, file.Database, file.Id.Checkpoint.Value, (long)file.Id.Hash, file.Length, file.KeysOffset, file.Count,
+            file.ItemBytes);
+        Add("expiries", overrides, (long)file.Id.Hash);
+    }
 
     /// <summary>Names the first part of the state in which two digests differ; null if they are equal.</summary>
     public string? FindDifference(StateDigest other)

@@ -129,6 +129,10 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
         {
             End(failure.Error);
         }
+        catch (InsufficientMemoryException failure) when (failure.Message == OldVersionReader.DiskIsFull)
+        {
+            End($"MISCONF the backup was cancelled: {failure.Message}. Add disk space, or take it when less is written");
+        }
         catch (InsufficientMemoryException failure)
         {
             End($"OOM the backup was cancelled: {failure.Message}. Take it over a faster connection, when less is written, or add memory");

@@ -106,17 +106,11 @@ internal sealed class BlockedClientRegistry : IChangeListener
                 return true;
 
             // Only an attempt can load a cold value. Each reader of a stream may wait for other entries.
-            if (item is ColdItem && item.Type == client.Command.ReadyType
-                && (item.Type == ItemType.Stream || IsAmongFirst(client.Entries[i], 1)))
-            {
+            var available = item is not ColdItem || item.Type != client.Command.ReadyType
+                ? client.Command.CountAvailable(arguments, i, item, state)
+                : item.Type == ItemType.Stream ? long.MaxValue : 1;
+            if (available > 0 && IsAmongFirst(client.Entries[i], available))
                 return true;
-            }
-
-            if (client.Command.CountAvailable(arguments, i, item, state) is > 0 and var available
-                && IsAmongFirst(client.Entries[i], available))
-            {
-                return true;
-            }
         }
 
         client.IsNew = false;

@@ -171,7 +171,7 @@ internal sealed class BlockingState(
         ShardState? shard = null;
         Action<Item?> pin = item =>
         {
-            found = item as ColdItem ?? item?.Pin();
+            found = item?.Pin();
             shard = view.State.Shard;
         };
         for (var i = 0; i < blocked.Keys.Length; i++)

@@ -71,6 +71,8 @@ internal static class MemoryFields
             ("tiering_damaged_values", Number(tiering.DamagedValues)),
             ("tiering_misses", Number(misses)),
             ("tiering_hit_rate", Percent(Math.Max(0, found - misses), found)),
+            ("tiering_rewrites", Number(tiering.Rewrites)),
+            ("tiering_rewritten_bytes", Number(tiering.RewrittenBytes)),
             ("tiering_disk_reads", Number(tiering.ReadTimes.Total)),
             ("tiering_read_p50_usec", Number(tiering.ReadTimes.Percentile(50) / 1000)),
             ("tiering_read_p99_usec", Number(tiering.ReadTimes.Percentile(99) / 1000)),

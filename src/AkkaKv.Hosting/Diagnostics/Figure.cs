@@ -81,6 +81,8 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("tiering.damaged.values", "With tiering: cold values that are damaged and not repaired yet.", m => m.Tiering.DamagedValues),
         Counter("tiering.lookups", "With tiering: keys that reading commands have found.", m => m.Gateway.KeyspaceHits),
         Counter("tiering.misses", "With tiering: values that reading commands have loaded from disk.", m => m.Tiering.Misses),
+        Counter("tiering.rewrites", "With tiering: cold values that writes have loaded and changed.", m => m.Tiering.Rewrites),
+        Counter("tiering.rewritten", "With tiering: the size of the changed cold values.", m => m.Tiering.RewrittenBytes, "By"),
     ];
 
     /// <summary>The Prometheus name, such as <c>akkakv_log_syncs_total</c>.</summary>

@@ -21,6 +21,9 @@ internal static class LockValue
 
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
 
+    /// <summary>The longest value that <see cref="Matches"/>.</summary>
+    public static int BytesMax => TokenDigitsMax + 1 + Prefix.Length + IdDigits + 1 + OwnerBytesMax;
+
     public static string ClaimOf(Guid id, string? owner)
     {
         if (owner?.Length > OwnerCharsMax) owner = owner[..(OwnerCharsMax - (char.IsLowSurrogate(owner[OwnerCharsMax]) ? 1 : 0))];

@@ -179,8 +179,9 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         ApplyWait.DiskSpace => "It waits for the disk space that its next checkpoint needs.",
         ApplyWait.Snapshot => "It waits for its snapshot, which keeps too many old versions in memory.",
         ApplyWait.Clients => "It waits for evicted clients to release their memory.",
-        ApplyWait.Checkpoint => "It waits for a checkpoint to write values, so that they can leave memory.",
+        ApplyWait.Checkpoint => "It waits for a checkpoint to write values, so that they can leave memory. Check its disk.",
         ApplyWait.Values => "It waits for its disk to return a value.",
+        ApplyWait.IndexFile => "It is reading a saved search index.",
         _ => $"It reports the reason '{applyWait}'.",
     };
 }

@@ -2,9 +2,13 @@ using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>The warnings of <c>status</c> and <c>doctor</c> about disks that would fail a later restart or transfer.</summary>
+/// <summary>The warnings of <c>status</c> and <c>doctor</c> about disks that would fail a restart or transfer, or write too much.</summary>
 internal static class StorageChecks
 {
+    /// <summary>Writes to cold values are reported from this many on, if the values average this size.</summary>
+    private const int RewritesMin = 1_000;
+    private const int RewrittenValueBytesMin = 64 * 1024;
+
     public static IEnumerable<Finding> Run(ClusterReport cluster)
     {
         // Any server may be the sender, and it sends its data files with their dead bytes.
@@ -23,6 +27,16 @@ internal static class StorageChecks
                 yield return new(
                     Severity.Warning, $"{report.Server}: damaged cold values that have not been repaired: {damaged}",
                     "Check its disk. If no other server has the values, set or delete their keys.");
+            }
+
+            var (rewrites, rewrittenBytes) = (report.Number("tiering_rewrites"), report.Number("tiering_rewritten_bytes"));
+            if (rewrites >= RewritesMin && rewrittenBytes / rewrites >= RewrittenValueBytesMin)
+            {
+                yield return new(
+                    Severity.Warning,
+                    $"{report.Server}: {rewrites} writes have changed cold values of {TextFormat.Bytes(rewrittenBytes / rewrites)} on "
+                    + "average, each of which was read and written whole",
+                    "Trim or split the streams, lists and documents that are appended to, or give the server the memory to keep them.");
             }
 
             var room = report.Number("disk_free_bytes") + report.Number("disk_reserve_bytes");

@@ -66,7 +66,7 @@ internal sealed class Checkpoint
         try
         {
             using var manifest = _snapshots.Create(view.Cluster, Position, cancellation);
-            manifest.Complete(view, operations, _tables.SelectMany(table => WriteFiles(table, manifest.DataFiles)));
+            manifest.Complete(view, operations, _tables.SelectMany(table => manifest.DataFiles.WriteFiles(table, Position.Index)));
             isDurable = true;
             return KeptBytes + manifest.DiskBytes;
         }
@@ -78,24 +78,6 @@ internal sealed class Checkpoint
             _tables.Clear();
             _earlierFiles.Dispose();
             (_view, Stage) = (null, isDurable ? CheckpointStage.Written : CheckpointStage.Failed);
-        }
-    }
-
-    /// <summary>Lists the files of a table, and writes the new ones along the way.</summary>
-    private IEnumerable<DataFile> WriteFiles(TableCapture table, DataFileWriter writer)
-    {
-        foreach (var file in table.KeptFiles) yield return file;
-        var items = new List<Item>();
-        while (!table.IsClosed)
-        {
-            if (!table.TryTake(items)) continue;
-            var encoder = new DataFileEncoder(table.Database, writer, table.Values);
-            do items.ForEach(encoder.Add);
-            while (table.TryTake(items));
-            var keysOffset = encoder.Complete();
-            var file = table.EndFile(new DataFileId(Position.Index, writer.Hash), writer.Length, keysOffset, encoder);
-            writer.Complete(file, encoder.Digest);
-            yield return file;
         }
     }
 }

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage.Snapshots;
 
@@ -8,7 +9,7 @@ namespace AkkaKv.Storage.Checkpoints;
 /// Begins a server's own checkpoints, one at a time, and keeps applying within what they can write (rule R19). It is used on the replica's
 /// thread, and never waits for the disk.
 /// </summary>
-internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budget, StorageOptions options)
+internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budget, StorageOptions options) : ICheckpointSpace
 {
     /// <summary>A checkpoint copies at most two files and the data divided by this number. That keeps up with any overwrites.</summary>
     private const int CopiedDivisor = 16;
@@ -20,6 +21,8 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
 
     /// <summary>Shrinking continues while the snapshot is smaller than this, so each checkpoint must gain space; 0 otherwise.</summary>
     private long _shrinksBelowBytes;
+
+    public ValueSpill Spill { get; } = new(snapshots.DataFiles);
 
     /// <summary>True from the beginning of a checkpoint until it has failed, or what it replaces has been deleted.</summary>
     public bool IsBusy => budget.LastCheckpoint is { Stage: CheckpointStage.Writing or CheckpointStage.Written };
@@ -39,8 +42,9 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         _earlierFailures = Failures;
 
         // A retry still has the copies of the failed attempt to write.
-        var limits = _earlierFailures == 0 ? LimitsFor(state.Size) : LimitsFor(state.Size) with { CopiedBytesMax = 0 };
+        var limits = _earlierFailures == 0 ? LimitsFor(state) : LimitsFor(state) with { CopiedBytesMax = 0 };
         var checkpoint = new Checkpoint(state, snapshots, limits);
+        if (state.Features.HasCheckpoints) Spill.Release();
         budget.OnBegun(checkpoint, state.Size);
         if (_shrinksBelowBytes > 0) _shrinksBelowBytes = budget.Current.Bytes;
         return checkpoint;
@@ -70,29 +74,52 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         Failures == 0 ? 0 : Math.Max(0, size.DirtyBytes - Math.Max(budget.ReservedBytes, budget.AvailableBytes ?? long.MaxValue));
 
     /// <summary>Returns true if a checkpoint would fit now, and would free the space of dead items.</summary>
-    public bool CanFreeSpace(KeyValueState state)
+    public bool CanFreeSpace(KeyValueState state) => CanFreeSpace(state, LimitsFor(state));
+
+    /// <summary>Returns true if the data files are clearly larger than cleaning leaves them.</summary>
+    public bool HasExcessFiles(long liveBytes)
+    {
+        var usualBytes = liveBytes + CleaningPlan.DeadBytesMaxBeside(liveBytes, new(options.DataFileBytes, 0, IsSpaceLow: false));
+        return budget.DataFileBytes > usualBytes + (liveBytes / CopiedDivisor) + (options.DataFileBytes / CopiedDivisor);
+    }
+
+    /// <summary>The next entries can make more keys dirty than the reserve covers without adding data, as LSET does.</summary>
+    public CheckpointSpace Measure(KeyValueState state)
+    {
+        if (budget.HasSpaceToApply(state.Size)) return CheckpointSpace.Enough;
+        if (budget.Room != DiskRoom.Short || budget.AwaitsReaders) return CheckpointSpace.Growing;
+        if (Failures < FailuresMax && (IsBusy || CanFreeSpace(state))) return CheckpointSpace.Growing;
+
+        // A replaced file passes from the stubs to its readers, and is then deleted. Looking in that order cannot miss it.
+        if (state.Residency?.IsSettled == false) return CheckpointSpace.Growing;
+        var isKept = snapshots.DataFiles.HasFilesForReaders
+            || (Failures < FailuresMax && CanFreeSpace(state, LimitsFor(state) with { CanFree = static _ => true }));
+        return isKept ? CheckpointSpace.KeptByReaders : budget.AwaitsDeletions ? CheckpointSpace.Growing : CheckpointSpace.Exhausted;
+    }
+
+    private bool CanFreeSpace(KeyValueState state, CleaningLimits limits)
     {
         if (IsBusy || budget.AwaitsReaders || state.Size.DirtyBytes > budget.ReservedBytes) return false;
-        var plan = new CleaningPlan(state, LimitsFor(state.Size), static _ => true);
+        var plan = new CleaningPlan(state, limits, static _ => true);
         return plan.FreedBytes > 0 || plan.FileCount < budget.Current.DataFiles;
     }
 
-    /// <summary>
-    /// Returns true if the next entries could make more keys dirty than the reserve covers, as EXPIRE does without adding data. Applying
-    /// then waits until the reserve has grown. If it cannot grow, applying continues, because only deletions help.
-    /// </summary>
-    public bool MustApplyingWait(KeyValueState state) => !budget.HasSpaceToApply(state.Size) && CanReserveGrow(state);
-
-    private bool CanReserveGrow(KeyValueState state) =>
-        budget.Room != DiskRoom.Short || budget.AwaitsReaders || (Failures < FailuresMax && (IsBusy || CanFreeSpace(state)));
-
     /// <summary>Copies leave the margin of the reserve, or half of what remains, because their keys stay dirty after a failure.</summary>
-    private CleaningLimits LimitsFor(StateSize size)
+    private CleaningLimits LimitsFor(KeyValueState state)
     {
+        var size = state.Size;
         var unused = budget.ReservedBytes - size.DirtyBytes;
         var affordable = Math.Max(unused / 2, unused - options.CheckpointMarginBytes);
         var copiedBytesMax = Math.Min((2L * options.DataFileBytes) + (size.Bytes / CopiedDivisor), affordable);
-        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, IsSpaceLow(size) || _shrinksBelowBytes > 0);
+        var (isShrinking, isSpaceLow) = (_shrinksBelowBytes > 0, IsSpaceLow(size));
+        return new CleaningLimits(options.DataFileBytes, copiedBytesMax, isSpaceLow || isShrinking)
+        {
+            // A backup of cold values keeps all files, so the data may have to be written once more beside them.
+            SavesWrites = !(state.HasColdValues && budget.FreeBytes < size.Bytes),
+
+            // Shrinking is for the next transfer, and does not wait for the end of the present one.
+            CanFree = isShrinking && !isSpaceLow ? static _ => true : snapshots.DataFiles.CanFree,
+        };
     }
 
     /// <summary>Dead items give way before they cause a shortage, which would refuse writes.</summary>

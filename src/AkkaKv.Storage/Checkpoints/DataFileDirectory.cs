@@ -6,8 +6,8 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Storage.Checkpoints;
 
 /// <summary>
-/// Decides when data files are deleted: a file stays for as long as a <see cref="DataFileHold"/> has it. Each manifest on disk has a hold,
-/// and so has whoever reads or writes one. Thread-safe.
+/// Decides when data files are deleted, and says which can be freed: a file stays for as long as a <see cref="DataFileHold"/> has it. Each
+/// manifest on disk has a hold, and so has whoever reads or writes one. Thread-safe.
 /// </summary>
 internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) : IDataFiles
 {
@@ -15,9 +15,13 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     private readonly Lock _namesLock = new();
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<DataFileId, int> _holds = [];
+    private readonly Dictionary<DataFileId, Holds> _holds = [];
     private readonly HashSet<DataFileId> _damaged = [];
     private long _temporaries;
+    private long _deletions;
+
+    /// <summary>The number of files without a hold.</summary>
+    private int _unused;
 
     public IFileSystem Files => files;
 
@@ -31,6 +35,21 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     /// <summary>The durations of <see cref="Read"/>.</summary>
     public Histogram ReadTimes { get; } = new();
 
+    /// <summary>Changes before and after each deletion of a file.</summary>
+    public long Deletions => Volatile.Read(ref _deletions);
+
+    /// <summary>True if <see cref="DeleteUnused"/> would free a file now.</summary>
+    public bool HasUnusedFiles => Volatile.Read(ref _unused) > 0;
+
+    /// <summary>True if a file stays only for a backup or a transfer.</summary>
+    public bool HasFilesForReaders
+    {
+        get
+        {
+            lock (_lock) return _holds.Values.Any(static holds => holds is { Own: 0, Readers: > 0 });
+        }
+    }
+
     /// <summary>Registers the files that a start finds.</summary>
     public void AddExisting()
     {
@@ -41,7 +60,8 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     /// <summary>Registers a file at a start, so that it can be held. It may be missing.</summary>
     public void Add(DataFileId id)
     {
-        lock (_lock) _holds.TryAdd(id, 0);
+        lock (_lock)
+            if (_holds.TryAdd(id, default)) _unused++;
     }
 
     /// <summary>
@@ -59,10 +79,9 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
             lock (_lock)
             {
                 _damaged.Remove(id);
-                _holds.TryAdd(id, 0);
+                Add(id);
+                hold.TryAdd(id);
             }
-
-            hold.TryAdd(id);
         }
     }
 
@@ -92,27 +111,39 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     public void DeleteUnused()
     {
         List<DataFileId> unused;
-        lock (_lock) unused = [.. _holds.Where(static file => file.Value == 0).Select(static file => file.Key)];
+        lock (_lock) unused = [.. _holds.Where(static file => file.Value == default).Select(static file => file.Key)];
         foreach (var id in unused)
         {
             lock (_namesLock)
-                if (TryForget(id)) files.DeleteIfPresent(FileNames.DataFile(id));
+            {
+                if (!TryForget(id)) continue;
+                files.DeleteIfPresent(FileNames.DataFile(id));
+                Interlocked.Increment(ref _deletions);
+            }
         }
     }
 
-    public bool TryRetain(DataFileId id)
+    /// <summary>Returns false if replacing a file would free no space now, because a backup or a transfer holds it.</summary>
+    public bool CanFree(DataFileId id)
+    {
+        lock (_lock) return _holds.GetValueOrDefault(id).Readers == 0;
+    }
+
+    public bool TryRetain(DataFileId id, bool isForReader)
     {
         lock (_lock)
         {
-            if (!_holds.TryGetValue(id, out var count)) return false;
-            _holds[id] = count + 1;
+            if (!_holds.TryGetValue(id, out var holds)) return false;
+            _holds[id] = holds.Plus(1, isForReader);
+            if (holds == default) _unused--;
             return true;
         }
     }
 
-    public void Release(DataFileId id)
+    public void Release(DataFileId id, bool isForReader)
     {
-        lock (_lock) _holds[id]--;
+        lock (_lock)
+            if ((_holds[id] = _holds[id].Plus(-1, isForReader)) == default) _unused++;
     }
 
     public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
@@ -153,10 +184,18 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     {
         lock (_lock)
         {
-            if (_holds.GetValueOrDefault(id) > 0) return false;
+            if (!_holds.TryGetValue(id, out var holds) || holds != default) return false;
+            Interlocked.Increment(ref _deletions);
+            _unused--;
             _damaged.Remove(id);
             Retries.Forget(id);
             return _holds.Remove(id);
         }
+    }
+
+    /// <param name="Own">The holds of this server's manifests, checkpoints and stubs, and of single reads.</param>
+    private readonly record struct Holds(int Own, int Readers)
+    {
+        public Holds Plus(int count, bool isForReader) => isForReader ? new(Own, Readers + count) : new(Own + count, Readers);
     }
 }

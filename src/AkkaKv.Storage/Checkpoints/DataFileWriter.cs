@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Hashing;
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
@@ -44,6 +45,24 @@ internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk
         _buffer.Advance(count);
         Length += count;
         if (_buffer.WrittenCount >= IoThrottle.ChunkBytes) Flush();
+    }
+
+    /// <summary>Lists the files of a table, and writes the new ones along the way.</summary>
+    public IEnumerable<DataFile> WriteFiles(TableCapture table, LogIndex checkpoint)
+    {
+        while (table.KeptFiles.TryDequeue(out var kept)) yield return kept;
+        var items = new List<Item>();
+        while (!table.IsClosed)
+        {
+            if (!table.TryTake(items)) continue;
+            var encoder = new DataFileEncoder(table.Database, this, table.Values);
+            do items.ForEach(encoder.Add);
+            while (table.TryTake(items));
+            var keysOffset = encoder.Complete();
+            var file = table.EndFile(new DataFileId(checkpoint, Hash), Length, keysOffset, encoder);
+            Complete(file, encoder.Digest);
+            yield return file;
+        }
     }
 
     /// <summary>Completes the current file. Further bytes begin the next one.</summary>

@@ -56,9 +56,9 @@ internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
     }
 
     /// <summary>No file is deleted while the server is stopped.</summary>
-    public bool TryRetain(DataFileId id) => true;
+    public bool TryRetain(DataFileId id, bool isForReader) => true;
 
-    public void Release(DataFileId id)
+    public void Release(DataFileId id, bool isForReader)
     {
     }
 

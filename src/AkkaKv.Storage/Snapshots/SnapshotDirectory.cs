@@ -71,11 +71,12 @@ internal sealed class SnapshotDirectory
         {
             var reader = SnapshotFileReader.Open(_files, FileNames.Snapshot(index.Value));
             (reader.Values, reader.Preload, reader.OnExternalFile) = (DataFiles.Values, Preload, DataFiles.Add);
+            if (DataFiles.Values is not null && Preload.HasTiering) reader.Spill = new ValueSpill(DataFiles);
             lock (_lock)
             {
                 // Nothing is registered, and nothing is deleted, before the log has been recovered.
                 if (!_complete.TryGetValue(index.Value, out var stored)) return reader;
-                var hold = Hold(stored.Files.Ids);
+                var hold = Hold(stored.Files.Ids, isForReader: true);
                 _openReaders.Add(stored);
                 reader.OnClosed = () => Close(stored, hold);
                 return reader;
@@ -235,9 +236,9 @@ internal sealed class SnapshotDirectory
         }
     }
 
-    private DataFileHold Hold(IEnumerable<DataFileId> ids)
+    private DataFileHold Hold(IEnumerable<DataFileId> ids, bool isForReader = false)
     {
-        var hold = new DataFileHold(DataFiles);
+        var hold = new DataFileHold(DataFiles, isForReader);
         foreach (var id in ids) Invariant.Holds(hold.TryAdd(id));
         return hold;
     }

@@ -58,6 +58,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <inheritdoc cref="SnapshotReader.Preload"/>
     internal PreloadRule Preload { get; set; } = PreloadRule.OnDemand;
 
+    /// <summary>With tiering, keeps a snapshot without data files within the <see cref="PreloadRule.HeapBytes"/> while it loads.</summary>
+    internal ValueSpill? Spill { get; set; }
+
     /// <summary>Gets each of the <see cref="DataFile.ExternalFiles"/> before any key is loaded.</summary>
     internal Action<DataFileId>? OnExternalFile { get; set; }
 
@@ -121,6 +124,8 @@ internal sealed class SnapshotFileReader : IDisposable
             var count = (int)Math.Min(FramesPerRead, _frames - first);
             ParallelPieces.Run(count, piece => ReadFrame(first + piece, FrameAt(first + piece)));
             for (var i = 0; i < count; i++) reader.Append(FrameAt(first + i)[SnapshotFileFormat.FrameHeaderBytes..]);
+            if (DataFiles.Count == 0 && Spill is not null && reader.FlushItems() is { } partial)
+                Spill.LimitMemory(partial, Preload.HeapBytes, cancellation);
             OnLoaded((int)Math.Min(count * SnapshotFileFormat.FrameBytes, Length - (first * SnapshotFileFormat.FrameBytes)));
         }
 
@@ -182,6 +187,7 @@ internal sealed class SnapshotFileReader : IDisposable
     public void Dispose()
     {
         _file.Dispose();
+        Spill?.Release();
         OnClosed?.Invoke();
     }
 

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.Checkpoints;
 
 namespace AkkaKv.Actors.Tests.Snapshots;
 

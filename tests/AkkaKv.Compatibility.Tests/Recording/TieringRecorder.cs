@@ -31,6 +31,7 @@ internal static class TieringRecorder
             FillTheMemory(client);
             RecordingWorkload.Fill(client, "cold");
             client.Require("SET", "external", "<external>".PadRight(1000));
+            client.Require("SET", "renewed", new string('v', 1000));
             FixtureRecorder.Describe(fixture, client);
             Checkpoint(client);
         }
@@ -41,6 +42,7 @@ internal static class TieringRecorder
         {
             Await("The next snapshot replaces the file");
             Await("values are damaged");
+            client.RequireAll([["EXPIRE", "renewed", "1000"], ["PERSIST", "renewed"]]);
             Checkpoint(client);
         }
 
@@ -62,7 +64,8 @@ internal static class TieringRecorder
         client.RequireAll(ForAll("SETRANGE # 500000 x"));
         client.RequireAll(ForAll("APPEND # y"));
         client.RequireAll(InLog(ForAll("STRLEN #")));
-        Expect(client, LacksMemory, InLog(ForAll("EXPIRE # 100000")));
+        client.RequireAll(InLog(ForAll("EXPIRE # 100000")));
+        Expect(client, LacksMemory, InLog(ForAll("SETBIT # 0 1")));
         Expect(client, LacksMemory, ["BITOP", "OR", "result", .. Keys]);
         Expect(client, "OOM command not allowed", ForAll("SETRANGE more:# 500000 x"));
         client.Require("FLUSHALL");

@@ -15,6 +15,7 @@ public sealed class ApplyVerdictTests
         (static known => known with { MayBlock = true }, new(ApplyWait.None, IsOffThread: true)),
         (static known => known with { ValuesMissingUntil = Retry }, new(ApplyWait.Values, Retry)),
         (static known => known with { ValuesMissingUntil = Instant.Never }, new(ApplyWait.Values, Instant.Never)),
+        (static known => known with { AwaitsIndexFile = true }, new(ApplyWait.IndexFile, Poll)),
         (static known => known with { IsMaintenanceDue = true }, new(ApplyWait.Maintenance)),
         (static known => known with { ValuesExceedMemory = true }, new(ApplyWait.Checkpoint, Poll)),
         (static known => known with { ClientsExceedShare = true }, new(ApplyWait.Clients, Poll)),

@@ -52,6 +52,22 @@ public sealed class StateRepairTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Damage_is_repaired_without_a_server_that_is_down_unless_the_checksum_has_differed_too(bool hasDiffered)
+    {
+        var repair = new StateRepair(new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 1 });
+        repair.OnMismatch(isDamage: true);
+        if (hasDiffered) repair.OnMismatch();
+
+        var source = repair.Advance(Round with { IsSameBuild = false }, Peers.SetItem(1, Peers[1] with { Reachable = false }), 0, Start);
+        repair.OnReplaced(new LogIndex(9), ticket: 4);
+
+        Assert.Equal(hasDiffered ? null : new ReplicaId(2), source);
+        Assert.Equal(!hasDiffered, repair.TryComplete(isConfirmed: false, new LogIndex(9), persisted: 4));
+    }
+
+    [Theory]
     [InlineData(false, 9, 4, false)]
     [InlineData(true, 8, 4, false)]
     [InlineData(true, 9, 3, false)]

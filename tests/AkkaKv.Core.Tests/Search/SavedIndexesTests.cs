@@ -1,4 +1,5 @@
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
@@ -47,6 +48,51 @@ public sealed class SavedIndexesTests
 
         Assert.InRange(busy, 0, (server.Now - start) / 18);
         Assert.InRange(10 * server.Files.Contents.Values.Single().Length, 0, (server.Now - start) * SavedIndexes.BytesPerMillisecond);
+    }
+
+    /// <summary>The other database has documents with the same keys, versions and sizes.</summary>
+    [Theory]
+    [InlineData("HSET k0 n 7", 1)]
+    [InlineData("SWAPDB 0 1", 100)]
+    public void Cold_documents_are_saved_and_matched_without_reading_them(string change, int changed)
+    {
+        const string Fill = "for i = 0, 99 do for db = 0, 1 do redis.call('SELECT', db) "
+            + "redis.call('HSET', 'k' .. i, 'n', db, 'w', 'word w' .. i, 'more', string.rep('x', 200)) end end";
+        var (server, disk) = (new SavingServer(new SearchStore($"FT.CREATE i {Schema}")), new ColdDisk());
+        server.Store.Log.Do("EVAL", Fill, "0");
+        server.Store.Settle();
+        server.Store.Log.Disk = disk;
+        server.Store.Do("DEL missing");
+        Assert.True(server.Saves());
+        Assert.Equal(0, disk.Values.Reads);
+        server.Store.Do(change);
+
+        (server, disk) = (server.Restarted(), new ColdDisk());
+        disk.DropAll(server.Store.Log.State);
+        Assert.True(server.Load());
+        server.Store.Settle();
+
+        Assert.Equal(changed, disk.Values.Reads);
+        server.AssertEqualsBuilt();
+    }
+
+    [Fact]
+    public void Replayed_query_does_not_take_a_document_for_its_later_value_of_the_same_entry()
+    {
+        const string Script = "redis.call('HSET', 'k1', 'n', 7) local count = redis.call('FT.SEARCH', 'i', '@n:[7 7]', 'LIMIT', 0, 0)[1] "
+            + "redis.call('HSET', 'k1', 'n', 8) return count";
+        var server = new SavingServer(new SearchStore($"FT.CREATE i {Schema}"));
+        Run(server.Store, $"HSET k# n 1 w `word w#` more {new string('x', 200)}", from: 0, count: 100);
+        var replaying = server.Restarted();
+        server.Store.Log.Disk = new ColdDisk();
+        Assert.Equal("1", server.Store.Log.Do("EVAL", Script, "0"));
+        server.Store.Settle();
+        Assert.True(server.Saves());
+
+        Assert.True(replaying.Load());
+
+        Assert.Equal("1", replaying.Store.Log.Do("EVAL", Script, "0"));
+        Assert.Equal(server.Store.Log.State.AppliedIndex, replaying.Store.Log.State.AppliedIndex);
     }
 
     [Theory]
@@ -106,7 +152,7 @@ public sealed class SavedIndexesTests
             foreach (var damaged in new[] { file[..at], [.. file[..at], (byte)(file[at] ^ 0x40), .. file[(at + 1)..]] })
             {
                 var input = new BlockStream(new MemoryStream(damaged), IndexFile.SeedOf(server.Index, build: 1), static _ => { });
-                Assert.Null(IndexFile.Read(input, server.Index.Definition, server.Index.Comparer.Hash));
+                Assert.Null(IndexFile.Read(input, server.Index));
                 server.Files.Contents[name] = damaged;
                 if (at % 200 == 0) AssertDiscards(server.Restarted());
             }

@@ -42,10 +42,9 @@ internal sealed record CheckpointMutant(string Name, string Violation)
         {
             BeforeEntry = ForSavedKeys(static (saved, now) =>
             {
-                if (now is RecordItem && now.Version == saved.Item.Version && !saved.File.IsLive(saved.Place.Entry))
+                if (now is RecordItem && now.Version == saved.Item.Version && saved.File.Returns > 0)
                     saved.Table.Files.Places[now.Location.Address] = default;
             }),
-            FirstSeed = 7,
         },
         new("a captured key is read after its write", "an item has an invalid version")
         {

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
@@ -330,7 +331,7 @@ public sealed class CheckpointSpaceTests
         var storage = _store.Storage;
         storage.Budget.State = (_store.State.Size, _store.State.AppliedIndex);
         if (!storage.Budget.HasSpaceToApply(_store.State.Size)) storage.CleanUp();
-        return _waits && storage.Checkpoints.MustApplyingWait(_store.State);
+        return _waits && storage.Checkpoints.Measure(_store.State) == CheckpointSpace.Growing;
     }
 
     /// <summary>Takes checkpoints as late as possible: when the log is blocked, or applying must wait.</summary>

@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
 
@@ -41,11 +42,37 @@ public sealed class TieredStartTests
         Assert.Equal(current, _store.DataFiles);
     }
 
-    private ReplicaStorage Start()
+    [Fact]
+    public void A_snapshot_that_holds_its_values_loads_into_less_memory_and_keeps_its_format()
+    {
+        const int Keys = 600, ValueBytes = 10_000, HeapBytes = 1_000_000;
+        for (var key = 0; key < Keys; key++) _store.Do("SET", $"key{key}", $"{key}".PadLeft(ValueBytes));
+        _store.TryWriteLog();
+        using (var writer = _store.Storage.Snapshots.Create(CheckpointedStore.Cluster, _store.State.Applied))
+            writer.Complete(_store.State.OpenView());
+        CheckpointedStore.MakeCurrent(_store.Storage, _store.State.Applied);
+
+        using var storage = Start(HeapBytes);
+        var state = storage.Load(static _ => throw new InvalidOperationException("The snapshot is loaded twice.")).State;
+        storage.CleanUp();
+
+        Assert.InRange(state.ResidentBytes, 0, 3 * HeapBytes);
+        Assert.Equal(0, storage.SnapshotSize.DataFiles);
+        Assert.Null(ReferenceState.Difference(state, _store.Reference));
+
+        // The first checkpoint takes the files over.
+        var checkpoint = storage.Checkpoints.Begin(state);
+        checkpoint.Write();
+        Assert.InRange(checkpoint.KeptBytes, Keys * ValueBytes / 2, long.MaxValue);
+        _store.Restart();
+    }
+
+    private ReplicaStorage Start(long heapBytes = long.MaxValue)
     {
         _store.Disk.Kill();
         var options = CheckpointedStore.DefaultOptions with
         {
+            Preload = PreloadRule.OnDemand with { HeapBytes = heapBytes },
             DiscardDamagedInto = "damaged",
             CreateValueStore = static files => new ValueStore(files, new ValueReaders(), cacheBytesMax: 0),
         };

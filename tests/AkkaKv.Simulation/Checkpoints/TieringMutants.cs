@@ -45,6 +45,14 @@ internal static class TieringMutants
                 return storage.Checkpoints.Begin(state);
             },
         },
+        new("a manifest forgets a new expiry", "^R37: the snapshot .* differs")
+        {
+            Begin = static (storage, state) =>
+            {
+                state.TableOf(0)!.Files.ListFiles().ForEach(static file => Array.Clear(file.Overrides));
+                return storage.Checkpoints.Begin(state);
+            },
+        },
         new("a load counts as a write", "^R38: residency has made a key dirty")
         {
             BeforeResidencyStep = ForLoadedValues(static (_, table, now, _) => table.Files.OnChanging(now, now)),

@@ -71,7 +71,7 @@ internal abstract class MutantIndexes(KeyValueState state) : IndexMaintainer(sta
 
         private static void Forge(LiveIndex index, LoadedIndex loaded)
         {
-            var hasher = new DocumentHasher(index.Comparer.Hash);
+            var hasher = new DocumentHasher(index.Comparer.Hash, index.ReplacedAt);
             for (var saved = loaded.Fingerprints.First; saved.IsFound; saved.MoveNext())
             {
                 if (!loaded.Content.Documents.TryGet(saved.Key[sizeof(uint)..], out var record)) continue;

@@ -68,6 +68,12 @@ internal sealed class MutantRules : StoreRules
 
     public bool AppliesDespiteDamage { get; init; }
 
+    public bool HoldsDeletionsBack { get; init; }
+
+    public bool WaitsForReaders { get; init; }
+
+    public bool CheckpointsDataThatFits { get; init; }
+
     public bool IgnoresTurns { get; init; }
 
     public bool KeepsStalledTransfers { get; init; }
@@ -173,6 +179,12 @@ internal sealed class MutantRules : StoreRules
     public override bool SharesAlwaysResidentLimit => !EvictsAnyKeyForMemory;
 
     public override bool WaitsForRepair => !AppliesDespiteDamage;
+
+    public override bool AlwaysAppliesDeletions => !HoldsDeletionsBack;
+
+    public override bool EndsReadersForSpace => !WaitsForReaders;
+
+    public override bool CheckpointsOnlyUnderPressure => !CheckpointsDataThatFits;
 
     public override bool WaitsForTurn => !IgnoresTurns;
 

@@ -85,6 +85,24 @@ internal static class TieringScenarios
         driver.Finish();
     }
 
+    /// <summary>The leader's server is down, and a write needs a value that one of the other two cannot read.</summary>
+    public static void DamageWhileAServerIsDown(ScenarioDriver driver)
+    {
+        Fill(driver);
+        driver.Run(2_000);
+        var damaged = driver.Servers[1];
+        damaged.Tiering.Damage(ServerTiering.StubsOf(damaged.Replica!.State).Single(static stub => stub.Key.SequenceEqual("page0"u8)));
+        driver.Kill(0);
+        driver.Lead(2);
+        driver.RunUntil(() => driver.Servers[2].Replica!.Status is { Ready: true, Leader.Ordinal: 2 }, "server 3 leads");
+
+        driver.Execute(2, "APPEND", "page0", "!");
+
+        driver.RunUntil(() => damaged.Tiering.UnreadableStates == 1, "server 2 gives up its state");
+        driver.RunUntil(() => damaged.Replica!.Status is { Ready: true, Divergence: Divergence.None }, "server 2 serves again");
+        driver.Finish();
+    }
+
     private static void Fill(ScenarioDriver driver)
     {
         foreach (var server in driver.Servers) server.Tiering.FixedMode = TieringMode.DropsAll;

@@ -44,8 +44,9 @@ internal sealed class ServerTiering(SimulatedCluster cluster, SimulatedServer se
     private bool IsVictim => cluster.Plan.DamagesValues && server.Id.Ordinal == 0;
 
     /// <summary>Only a checkpoint lets a value become cold, and only at the current level.</summary>
-    public static Plan AdjustPlan(Plan plan) =>
-        plan with { IsCurrentLevel = true, EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 5 + (plan.Steps % 20)) };
+    public static Plan AdjustPlan(Plan plan) => plan.DataFileBytes is not null
+        ? plan
+        : plan with { IsCurrentLevel = true, EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 5 + (plan.Steps % 20)) };
 
     /// <summary>Draws the mode of the next run, and returns what creates its store; null without tiering.</summary>
     public Func<IDataFiles, ValueStore>? OnStarting()

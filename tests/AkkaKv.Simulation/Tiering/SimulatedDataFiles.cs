@@ -18,9 +18,9 @@ internal sealed class SimulatedDataFiles(IDataFiles files, SimulatedFileSystem d
     /// <summary>True for a mutant that does not wait for an error to pass.</summary>
     public bool SkipsRetries { get; init; }
 
-    public bool TryRetain(DataFileId id) => files.TryRetain(id);
+    public bool TryRetain(DataFileId id, bool isForReader) => files.TryRetain(id, isForReader);
 
-    public void Release(DataFileId id) => files.Release(id);
+    public void Release(DataFileId id, bool isForReader) => files.Release(id, isForReader);
 
     public void MarkDamaged(DataFileId id) => files.MarkDamaged(id);
 

@@ -8,4 +8,7 @@ internal enum TieringMode
     /// <summary>It drops values at random, and promotes those that are read.</summary>
     DropsSome,
     Off,
+
+    /// <summary>It drops values only for lack of memory, as the product does. No seed draws this.</summary>
+    KeepsBusy,
 }

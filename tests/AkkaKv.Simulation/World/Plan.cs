@@ -127,6 +127,11 @@ internal sealed record Plan
 
     public required int SegmentBytes { get; init; }
 
+    /// <summary>
+    /// If set, data files have this size, the reserve is far smaller than the data, and early checkpoints are the product's.
+    /// </summary>
+    public int? DataFileBytes { get; init; }
+
     public required int LogTailBytes { get; init; }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
     /// <summary>The error of the wall clock, which may jump.</summary>
     public long WallOffsetMilliseconds { get; private set; } = wallOffsetMilliseconds;
 
-    public Instant Now => new(_local + ((timeline.Now - _since) * RatePerMillion / Million));
+    public Instant Now => new(_local + (long)((Int128)(timeline.Now - _since) * RatePerMillion / Million));
 
     public long UnixMilliseconds => TrueMilliseconds(timeline) + WallOffsetMilliseconds;
 
@@ -42,7 +42,7 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
     {
         var distance = instant.Nanoseconds - _local;
         if (distance <= 0) return timeline.Now;
-        if (distance > long.MaxValue / Million / 2) return long.MaxValue / 2;
-        return _since + (((distance * Million) + RatePerMillion - 1) / RatePerMillion);
+        if (distance > long.MaxValue / 4) return long.MaxValue / 2;
+        return _since + (long)((((Int128)distance * Million) + RatePerMillion - 1) / RatePerMillion);
     }
 }

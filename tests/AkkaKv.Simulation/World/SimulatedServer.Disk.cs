@@ -5,6 +5,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Simulation.World;
@@ -17,6 +18,7 @@ internal sealed partial class SimulatedServer
     private readonly List<DurableRecord> _waiting = [];
     private List<DurableRecord> _writing = [];
     private ReplicaStorage? _storage;
+    private CheckpointTriggers? _triggers;
     private bool _isWriting;
     private bool _isFull;
     private bool _hangs;
@@ -98,6 +100,13 @@ internal sealed partial class SimulatedServer
         Recover(storage!);
     }
 
+    public string DescribeDisk()
+    {
+        var (state, budget) = (Replica!.State, _storage!.Budget);
+        return $"space: {_storage.Checkpoints.Measure(state)}, {_reportedSpace}, {budget.ReservedBytes} reserved, {budget.FreeBytes} free, "
+            + $"{state.Size.DirtyBytes} dirty, last checkpoint: {budget.LastCheckpoint?.Stage}";
+    }
+
     /// <summary>Simulates another process that takes all free disk space, or releases it.</summary>
     public void Fill(bool isFull)
     {
@@ -159,9 +168,10 @@ internal sealed partial class SimulatedServer
         Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now))
         {
             Changes = Changes,
-            MustWaitForDisk = storage.Checkpoints.MustApplyingWait,
+            Disk = storage.Checkpoints,
         };
         _snapshotAt = recovered.Snapshot.Index;
+        _triggers = _cluster.Plan.DataFileBytes is null ? null : new CheckpointTriggers(storage, recovered.State, Clock);
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
         _cluster.Trace.Add(1, Id.Ordinal, recovered.Incarnation, Memory.Last.Index.Value);
         Schedule(_replicaMailbox, ProcessReplica);

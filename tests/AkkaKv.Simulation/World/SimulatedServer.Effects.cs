@@ -4,6 +4,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Search;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Simulation.World;
@@ -191,6 +192,8 @@ internal sealed partial class SimulatedServer
         if (replica.IsReceivingSnapshot) return;
         if (replica.AreValuesIntact) _storage.Snapshots.ReplaceExternalValues(_storage.Log.Base.Index);
         if (_storage.IsSnapshotDamaged) BeginSnapshot(replica);
+        if (MayBeginSnapshot(replica) && _triggers?.Find(replica, replica.State.Size) is > CheckpointReason.None)
+            BeginSnapshot(replica, isRequested: true);
 
         // The server that drops everything always wants one. That is slow, and only needed under a memory limit.
         var isLimited = _cluster.Plan is not { MemoryBytesMax: 0, SmallHeapBytes: 0, ChangesSettings: false };
@@ -198,17 +201,22 @@ internal sealed partial class SimulatedServer
 
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
-        var isShort = _reportedSpace <= DiskRoom.Short && (replica.State.AppliedIndex > _snapshotAt || replica.WaitsForDisk);
+        var isShort = _reportedSpace <= DiskRoom.Short
+            && (replica.State.AppliedIndex > _snapshotAt || (replica.WaitsForDisk && _triggers is null));
         if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EffectiveEntriesPerSnapshot) BeginSnapshot(replica);
     }
 
+    private bool MayBeginSnapshot(Replica replica) =>
+        !replica.State.IsMetadataOnly && _checkpoint is null && Memory!.Mode == StoreMode.Voter
+        && !replica.IsExecutingLargeWork && !_storage!.Checkpoints.IsBusy && replica.State.Residency?.IsSettled != false;
+
     /// <summary>Opens a point-in-time view now, and writes it later, after the state has changed.</summary>
-    private void BeginSnapshot(Replica replica)
+    private void BeginSnapshot(Replica replica, bool isRequested = false)
     {
-        if (replica.State.IsMetadataOnly || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
-        if (replica.IsExecutingLargeWork || _storage!.Checkpoints.IsBusy || replica.State.Residency?.IsSettled == false) return;
-        var isAwaited = replica.WantsCheckpoint || _storage.IsSnapshotDamaged || (replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short);
-        if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !isAwaited) return;
+        if (!MayBeginSnapshot(replica)) return;
+        var isAwaited = _storage!.IsSnapshotDamaged || replica.WantsCheckpoint
+            || (replica.WaitsForDisk && _reportedSpace <= DiskRoom.Short);
+        if (replica.State.AppliedIndex <= _storage.Log.Base.Index && !isAwaited && !isRequested) return;
         Tiering.TryRead(() => _cluster.SnapshotContents.OnBegun(replica.State));
         var snapshot = _storage.Checkpoints.Begin(replica.State);
         _snapshotAt = snapshot.Position.Index;
@@ -222,7 +230,7 @@ internal sealed partial class SimulatedServer
         });
     }
 
-    private void WriteOwnSnapshot(Storage.Checkpoints.Checkpoint snapshot)
+    private void WriteOwnSnapshot(Checkpoint snapshot)
     {
         try
         {

@@ -4,9 +4,9 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Decides whether a client's request is forwarded, waits for eviction, or is refused because memory (rule R23) or the disks (rule R19) are
-/// full. If the state has memory limits, applying enforces them, and this only spares the log what it would turn away. Otherwise nothing
-/// else protects the heaps, so writes that are not applied yet count as data.
+/// Decides whether a client's request is forwarded, waits for eviction or a checkpoint, or is refused because memory (rule R23) or the
+/// disks (rule R19) are full. If the state has memory limits, applying enforces them, and this only spares the log what it would turn away.
+/// Otherwise nothing else protects the heaps, so writes that are not applied yet count as data.
 /// </summary>
 internal sealed class RequestAdmission(
     ReplicationSettings settings, StoreRules rules, IClock clock, ReplicaLog log, LogApplier applier, LeaderView leader,
@@ -14,6 +14,7 @@ internal sealed class RequestAdmission(
 {
     private readonly EvictionQueue _waiting = new(settings);
     private readonly OperationReader _commands = new();
+    private readonly ValueDemand _demand = new(OperationSet.Supported);
 
     /// <summary>The number of servers, whose clients may all write at the same time.</summary>
     private int _servers = 1;
@@ -66,6 +67,12 @@ internal sealed class RequestAdmission(
     private bool MaySend => _bytesBeforeWaiting is not { } freeBytes
         || (forwarder.OrdinaryBytes * (IsEnforced ? 1 : _servers) <= freeBytes && (forwarder.HasTurn || !rules.WaitsForTurn));
 
+    /// <summary>
+    /// True while applying waits until dirty values are written. A short command can dirty a large value, so a backlog of them could exceed
+    /// the disk and the heap.
+    /// </summary>
+    private bool AwaitsCheckpoint => applier.Wait is ApplyWait.Checkpoint or ApplyWait.DiskSpace && State.Residency is { HasTiering: true };
+
     public void OnRoster(Roster roster)
     {
         _servers = forwarder.LargeCommands.Servers = roster.Members.Length;
@@ -97,9 +104,10 @@ internal sealed class RequestAdmission(
         if (_waiting.Count == 0 || applier.IsBusy) return;
 
         _waiting.OnRemoved(State.EvictedCount + State.ExpiredCount + State.ExpiredFieldsCount, serviceTime);
-        while (MaySend && _waiting.TryTake(leader.IsServing, serviceTime, out var request))
+        while (MaySend && !AwaitsCheckpoint && _waiting.TryTake(leader.IsServing, serviceTime, out var request))
             if (!TryRefuse(request, refusal)) Forward(request);
-        if (serviceTime >= _waiting.Deadline) RefuseWaiting(leader.IsServing ? ReplyStatus.EvictionStalled : refusalWithoutLeader);
+        if (serviceTime < _waiting.Deadline) return;
+        RefuseWaiting(!leader.IsServing ? refusalWithoutLeader : AwaitsCheckpoint ? ReplyStatus.Busy : ReplyStatus.EvictionStalled);
     }
 
     /// <summary>Refuses the requests that wait for eviction.</summary>
@@ -156,7 +164,12 @@ internal sealed class RequestAdmission(
     }
 
     private bool MustWait(ClientRequest request) =>
-        rules.WaitsForEviction(isBehind: _waiting.Count > 0 || !MaySend) && Any(request, MemoryDemand.WaitsForEviction);
+        (rules.WaitsForEviction(isBehind: _waiting.Count > 0 || !MaySend) && Any(request, MemoryDemand.WaitsForEviction))
+        || (AwaitsCheckpoint && MayDirtyValues(request));
+
+    /// <summary>An upload is admitted as a whole.</summary>
+    private bool MayDirtyValues(ClientRequest request) =>
+        !forwarder.LargeCommands.IsPartOfUpload(request) && _demand.MayDirtyValues(request.Commands.Span, State);
 
     private bool TryRefuse(ClientRequest request, ReplyStatus? refusal)
     {
@@ -164,6 +177,7 @@ internal sealed class RequestAdmission(
         if (refusal is null && !forwarder.LargeCommands.IsPartOfUpload(request))
         {
             if (RefusesGrowth && NeedsDiskSpace(request)) refusal = ReplyStatus.DiskFull;
+            else if (applier.Gate.RefusesDirtyValues && MayDirtyValues(request)) refusal = ReplyStatus.DiskFull;
             else if (LacksMemory(request)) refusal = ReplyStatus.OutOfMemory;
         }
 

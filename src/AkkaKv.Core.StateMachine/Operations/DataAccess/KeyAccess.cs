@@ -18,7 +18,7 @@ internal static class KeyAccess
     /// <summary>Sets a key to the value of an item, which may be the key's own. An expiry in the past removes the key.</summary>
     public static void Write(this scoped ref Execution x, scoped in WriteTarget target, Item source, long expireAt)
     {
-        x.Budget.ChargeBytes(source.Value.Length);
+        x.Budget.ChargeBytes(source.StringLength);
         if (expireAt <= x.ExpiryTime)
         {
             x.Remove(target.Item);
@@ -34,7 +34,16 @@ internal static class KeyAccess
             x.Budget.ChargeBytes(ConversionWorkPerElement * count);
         }
 
-        x.Keyspace.Write(target, source, x.Index, expireAt);
+        if (isOwnValue && x.Features.ChangesExpiryAlone && ExpiryChange.KeepsValue(source, expireAt != Item.NoExpiry))
+        {
+            x.Log.Loads.OnExpiryChanging(source);
+            x.Keyspace.SetExpiry(target, x.Index, expireAt);
+        }
+        else
+        {
+            x.Keyspace.Write(target, source, x.Index, expireAt);
+        }
+
         if (x.Events is not { } events) return;
         if (isOwnValue)
         {

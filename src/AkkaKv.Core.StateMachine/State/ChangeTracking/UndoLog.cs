@@ -7,8 +7,8 @@ internal readonly record struct Lineage(Item? Origin, long CopiedBytes);
 
 /// <summary>
 /// Records the changes of a transaction or script so that they can be rolled back. A rollback restores the original items, including their
-/// versions. Every replaced item passes through here, and its block is retired once no rollback can restore it. Used by the thread that
-/// applies the current entry.
+/// versions and their places on disk. Every replaced item passes through here, and its block is retired once no rollback can restore it.
+/// Used by the thread that applies the current entry.
 /// </summary>
 internal sealed class UndoLog(BlockReclaimer reclaimer)
 {
@@ -85,7 +85,8 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// Records that an item replaced another. <paramref name="old"/> is null for an insertion, and <paramref name="item"/> is null for a
     /// removal.
     /// </summary>
-    public void Record(Keyspace keyspace, Item? old, Item? item, in Lineage lineage = default)
+    /// <param name="place">The place that the old item had.</param>
+    public void Record(Keyspace keyspace, Item? old, Place place, Item? item, in Lineage lineage = default)
     {
         var (heap, isInPlace) = (keyspace.Table.Heap, old?.IsSameAs(item) == true);
         if (!IsRecording)
@@ -108,7 +109,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
 
         if (_runs is not [.., var last] || last.Keyspace != keyspace || last.Heap != heap) AddRun(keyspace, heap, undo: null);
         if (item is not null) _created[item.Location] = new Created(_changes.Count, sharedBytes);
-        _changes.Add(new Change(old?.Location.Address ?? default, address));
+        _changes.Add(new Change(old?.Location.Address ?? default, place, address));
         AllocatedBytes += !_chargesAll ? LegacyChangeBytes : item is null ? ChangeBytes : ChangeBytes + CreatedBytes;
     }
 
@@ -196,8 +197,14 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     {
         var (old, item) = (ItemAt(keyspace.Table, change.Old), ItemAt(keyspace.Table, change.New));
         (old as CollectionItem)?.Ownership.ReleaseAsPinned();
-        if (old is not null) keyspace.Link(item, old);
-        else if (item is not null) keyspace.Remove(item);
+        if (old is null)
+        {
+            if (item is not null) keyspace.Remove(item);
+            return;
+        }
+
+        keyspace.Link(item, old);
+        keyspace.Table.Files.Return(old, change.OldPlace, hasNewExpiry: false);
     }
 
     private static Item? ItemAt(KeyTable table, BlockAddress address)
@@ -223,7 +230,7 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     internal readonly record struct Savepoint(int OuterScopeStart, int Runs);
 
     /// <summary>The items of one key before and after a scope has changed it; the default if the key is absent.</summary>
-    private readonly record struct Change(BlockAddress Old, BlockAddress New);
+    private readonly record struct Change(BlockAddress Old, Place OldPlace, BlockAddress New);
 
     /// <summary>Either the changes to one table from an index on, or an action that undoes another change.</summary>
     private readonly record struct Run(int Start, Keyspace? Keyspace, SlabHeap? Heap, Action? Undo);

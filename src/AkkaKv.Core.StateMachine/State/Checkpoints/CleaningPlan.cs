@@ -4,7 +4,14 @@ namespace AkkaKv.Core.State;
 /// <param name="FileBytesMax">The size of a full data file.</param>
 /// <param name="CopiedBytesMax">The most live bytes to copy out of intact files.</param>
 /// <param name="IsSpaceLow">True to free disk space even at a high cost in writes.</param>
-internal readonly record struct CleaningLimits(long FileBytesMax, long CopiedBytesMax, bool IsSpaceLow);
+internal readonly record struct CleaningLimits(long FileBytesMax, long CopiedBytesMax, bool IsSpaceLow)
+{
+    /// <summary>False if the disk lacks the space that a small store would spend on saving writes.</summary>
+    public bool SavesWrites { get; init; } = true;
+
+    /// <summary>Returns false for a file that is not cleaned, because replacing it would free no space.</summary>
+    public Func<DataFileId, bool> CanFree { get; init; } = static _ => true;
+}
 
 /// <summary>
 /// Chooses the data files that a checkpoint replaces. It writes their live keys again from memory, like dirty ones, so cleaning, merging
@@ -40,14 +47,14 @@ internal sealed class CleaningPlan
         var files = tables.SelectMany(static files => files).ToList();
         foreach (var file in files.Where(file => file.Count == 0 || !isIntact(file.Id))) Replace(file);
 
-        var deadBytesMax = limits.IsSpaceLow ? 0 : DeadBytesMaxBeside(state.Size.Bytes);
-        var deadBytes = files.Sum(static file => file.DeadBytes);
-        foreach (var file in files.Where(IsWorthCleaning).OrderBy(static file => (double)file.Bytes / file.ItemBytes))
-            if (deadBytes - FreedBytes > deadBytesMax) ReplaceWithinLimit(file);
+        var candidates = files.FindAll(file => !Replaces(file) && limits.CanFree(file.Id));
+        var excessBytes = FreedBytes + candidates.Sum(static file => file.DeadBytes) - DeadBytesMaxBeside(state.Size.Bytes, limits);
+        foreach (var file in candidates.Where(IsWorthCleaning).OrderBy(static file => (double)file.Bytes / file.ItemBytes))
+            if (FreedBytes < excessBytes) ReplaceWithinLimit(file);
 
         foreach (var table in tables)
         {
-            var small = table.FindAll(file => !Replaces(file) && IsSmall(file));
+            var small = table.FindAll(file => !Replaces(file) && IsSmall(file) && limits.CanFree(file.Id));
             if (small.Count > SmallFilesMax) small.ForEach(ReplaceWithinLimit);
         }
 
@@ -72,10 +79,15 @@ internal sealed class CleaningPlan
 
     public bool Replaces(FileGroup file) => _isReplaced.ContainsKey(file);
 
-    private static bool IsWorthCleaning(FileGroup file) => file.Bytes <= CopiedPerFreedMax * file.DeadBytes;
+    /// <summary>Returns the dead bytes that cleaning leaves in the files.</summary>
+    public static double DeadBytesMaxBeside(long liveBytes, CleaningLimits limits) => limits switch
+    {
+        { IsSpaceLow: true } => 0,
+        { SavesWrites: false } => DeadPerLiveMax * liveBytes,
+        _ => Math.Clamp(DeadFilesMax * limits.FileBytesMax, DeadPerLiveMax * liveBytes, CheapDeadPerLiveMax * liveBytes),
+    };
 
-    private double DeadBytesMaxBeside(long liveBytes) =>
-        Math.Clamp(DeadFilesMax * FileBytesMax, DeadPerLiveMax * liveBytes, CheapDeadPerLiveMax * liveBytes);
+    private static bool IsWorthCleaning(FileGroup file) => file.Bytes <= CopiedPerFreedMax * file.DeadBytes;
 
     private bool IsSmall(FileGroup file) =>
         file.ItemBytes < FileBytesMax / SmallDivisor && file.ItemCount < DataFile.CountMax / SmallDivisor;

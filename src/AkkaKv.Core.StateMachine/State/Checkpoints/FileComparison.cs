@@ -7,6 +7,7 @@ namespace AkkaKv.Core.State;
 /// <param name="source">The file's table. A flush or another server's snapshot may need its memory meanwhile.</param>
 internal sealed class FileComparison(int database, WeakReference<KeyTable> source, FileGroup file)
 {
+    private readonly long _returns = file.Returns;
     private int _nextEntry;
 
     /// <summary>Returns a decoder that fails at a live item that differs from its key; null if the state no longer uses the file.</summary>
@@ -30,9 +31,11 @@ internal sealed class FileComparison(int database, WeakReference<KeyTable> sourc
 
         // A key leaves its file before it changes, so one that is still current afterwards has not changed during the comparison.
         var entry = _nextEntry++;
-        if (table.Files.IsCurrent(file, entry) && Differs(table, key, entry, hash) && table.Files.IsCurrent(file, entry))
+        if (IsCurrent(table, entry) && Differs(table, key, entry, hash) && IsCurrent(table, entry))
             throw new SnapshotDamagedException(ItemValidator.Describe(database, key, "differs from its value in memory"));
     }
+
+    private bool IsCurrent(KeyTable table, int entry) => table.Files.IsCurrent(file, entry, _returns);
 
     private bool Differs(KeyTable table, ReadOnlySpan<byte> key, int entry, ulong hash)
     {
@@ -42,7 +45,7 @@ internal sealed class FileComparison(int database, WeakReference<KeyTable> sourc
         if (!collection.Ownership.TryEnterRead()) return false;
         try
         {
-            return table.Files.IsCurrent(file, entry) && StateDigest.HashOf(item) != hash;
+            return IsCurrent(table, entry) && StateDigest.HashOf(item) != hash;
         }
         finally
         {

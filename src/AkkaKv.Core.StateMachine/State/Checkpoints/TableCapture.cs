@@ -50,7 +50,7 @@ internal sealed class TableCapture : ITableReader
                 // The key of an external value is a stub for as long as its item is live.
                 if (file.ExternalFiles.Count > 0) file.ExternalFiles = [.. file.ExternalFiles.Intersect(_coldFiles?.Ids ?? [])];
                 if (plan.Replaces(file)) _files.Dissolve(file, into: _copied);
-                else KeptFiles.Add(file.Describe(database));
+                else KeptFiles.Enqueue(file.Describe(database));
             }
 
             _search = Search(_current);
@@ -62,8 +62,8 @@ internal sealed class TableCapture : ITableReader
     /// <summary>Null unless values may be cold.</summary>
     public ValueStore? Values { get; init; }
 
-    /// <summary>The files of earlier checkpoints that this one refers to.</summary>
-    public List<DataFile> KeptFiles { get; } = [];
+    /// <summary>The files of earlier checkpoints that this one refers to. The reader takes them, which frees their overrides.</summary>
+    public Queue<DataFile> KeptFiles { get; } = [];
 
     /// <summary>True once all keys have been taken, or the capture has been abandoned.</summary>
     public bool IsClosed => Volatile.Read(ref _table) is null;
@@ -186,7 +186,7 @@ internal sealed class TableCapture : ITableReader
     /// <summary>An item that exceeds the size of a file gets one of its own, which never needs cleaning.</summary>
     private bool TryAddEntry(Item item, out Place place)
     {
-        if (_file is null) _written.Add(_file = _files.AddFile());
+        if (_file is null) _written.Add(_file = _files.AddFile(overrides: []));
         place = new Place(_file.Number, (ushort)_file.ItemCount);
         var bytes = _file.ItemBytes + item.SnapshotBytes;
         if (_file.ItemCount == DataFile.CountMax || (_file.ItemCount > 0 && bytes > _fileBytesMax)) return false;

@@ -3,7 +3,8 @@ namespace AkkaKv.Core.State;
 /// <summary>
 /// Knows for each key of one <see cref="KeyTable"/> which data file has its current version (rule R37). Every key is in exactly one
 /// <see cref="KeyGroup"/>: that of a file, the dirty keys, or one that a <see cref="TableCapture"/> is moving into new files. A write moves
-/// its key to the dirty ones. This is local state, except for <see cref="OffloadableBytes"/>, on which replies depend.
+/// its key to the dirty ones, unless it leaves the value as it was. This is local state, except for <see cref="OffloadableBytes"/>, on
+/// which replies depend.
 /// </summary>
 /// <remarks>
 /// The writer and a capture's reader both change places, under <see cref="Gate"/>. The writer takes a key out of its group before it
@@ -38,6 +39,9 @@ internal sealed class TableFiles
 
     public long DirtyOffloadableBytes => _dirty.Size.OffloadableBytes;
 
+    /// <summary>The memory of the files' <see cref="FileGroup.Overrides"/>.</summary>
+    public long OverrideBytes { get; private set; }
+
     /// <summary>Returns the groups that have a file. For any thread.</summary>
     public List<FileGroup> ListFiles()
     {
@@ -45,24 +49,27 @@ internal sealed class TableFiles
     }
 
     /// <summary>Returns true if an item of a file is the current version of its key. For any thread.</summary>
-    public bool IsCurrent(FileGroup file, int entry)
+    /// <param name="returns">An earlier value of <see cref="FileGroup.Returns"/>. The result is false if that has changed.</param>
+    public bool IsCurrent(FileGroup file, int entry, long returns)
     {
-        lock (Gate) return _groups[file.Number] == file && file.IsLive(entry);
+        lock (Gate) return _groups[file.Number] == file && file.IsLive(entry) && !file.HasOverride(entry) && file.Returns == returns;
     }
 
     /* The writer. */
 
     /// <summary>Called before a key changes. The items are the same if it changes in place, and null where the key is absent.</summary>
-    public void OnChanging(Item? old, Item? item)
+    /// <returns>The place that the key had.</returns>
+    public Place OnChanging(Item? old, Item? item)
     {
         var (address, capture) = (item?.Location.Address ?? default, (TableCapture?)null);
+        var place = default(Place);
         lock (Gate)
         {
             if (old is not null)
             {
                 if (_capture?.TryPreserve(old.Hash, old.Location.Address, address) == true) capture = _capture;
                 var size = KeySize.Of(old);
-                Leave(old.Location.Address, size);
+                place = Leave(old.Location.Address, size);
                 _all.Change(size, 0, -1);
             }
 
@@ -75,6 +82,35 @@ internal sealed class TableFiles
         }
 
         capture?.OnPreserved(old!);
+        return place;
+    }
+
+    /// <summary>
+    /// Moves a key back into the file that it has left during the current entry, because its value is the same as there. It stays dirty if
+    /// that place is in no file, or if a failed checkpoint has given the file up.
+    /// </summary>
+    /// <param name="hasNewExpiry">False if the key had its version and expiry when it left.</param>
+    public void Return(Item item, Place place, bool hasNewExpiry)
+    {
+        lock (Gate)
+        {
+            if (_groups[place.Group] is not FileGroup file) return;
+            Move(item.Location.Address, item, place);
+            file.Returns++;
+            if (!hasNewExpiry && !file.HasOverride(place.Entry)) return;
+            if (file.Overrides.Length == 0) OverrideBytes += (long)file.ItemCount * ExpiryOverride.MemoryBytes;
+            file.SetOverride(place.Entry, new ExpiryOverride(item.Version, item.ExpireAt));
+        }
+    }
+
+    /// <summary>Returns the place of a key whose value can become cold there; otherwise the default.</summary>
+    public Place FindPlaceOfValue(BlockAddress address)
+    {
+        lock (Gate)
+        {
+            var place = Places[address];
+            return _groups[place.Group] is FileGroup { Values: not null } file && file.ValueOffsets[place.Entry] != 0 ? place : default;
+        }
     }
 
     /// <summary>Follows a record that has been copied to another block.</summary>
@@ -127,12 +163,14 @@ internal sealed class TableFiles
     public KeyGroup? GroupAt(BlockAddress address) => _groups[Places[address].Group];
 
     /// <summary>Adds the group of a new file. If no number is left, the group gets 0, and the file's keys stay dirty.</summary>
-    public FileGroup AddFile()
+    /// <param name="overrides">See <see cref="FileGroup.Overrides"/>.</param>
+    public FileGroup AddFile(ExpiryOverride[] overrides)
     {
         var number = _groups.IndexOf(null, FirstFileNumber) is >= 0 and var free ? free : _groups.Count;
-        if (number > ushort.MaxValue) return new FileGroup(0);
+        if (number > ushort.MaxValue) return new FileGroup(0, []);
         if (number == _groups.Count) _groups.Add(null);
-        var file = new FileGroup((ushort)number);
+        var file = new FileGroup((ushort)number, overrides);
+        OverrideBytes += (long)overrides.Length * ExpiryOverride.MemoryBytes;
         _groups[number] = file;
         return file;
     }
@@ -187,6 +225,7 @@ internal sealed class TableFiles
         lock (Gate)
         {
             Assign(numbers, null);
+            OverrideBytes = _groups.OfType<FileGroup>().Sum(static file => (long)file.Overrides.Length) * ExpiryOverride.MemoryBytes;
             _capture = null;
         }
     }
@@ -203,11 +242,12 @@ internal sealed class TableFiles
         _groups[place.Group]!.Change(size, place.Entry, +1);
     }
 
-    private void Leave(BlockAddress address, in KeySize size)
+    private Place Leave(BlockAddress address, in KeySize size)
     {
         var place = Places[address];
         Invariant.Holds(place != default);
         _groups[place.Group]!.Change(size, place.Entry, -1);
         Places[address] = default;
+        return place;
     }
 }

@@ -77,6 +77,7 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
         if (outline.Header.Version <= LogIndex.Zero || outline.Header.Version > _file.Id.Checkpoint) return false;
         if (entry.Gap > 0) ReadBlocks(values, entry.Gap);
         _separateCount++;
+        outline = _loader?.OutlineOfNext(outline) ?? outline;
         var end = values.Offset + length;
         if (length == 0)
             AddExternal(entry, values);

@@ -4,9 +4,10 @@ namespace AkkaKv.Core.State;
 internal interface IDataFiles
 {
     /// <summary>Keeps a file on disk until <see cref="Release"/>. Returns false if it has been deleted.</summary>
-    bool TryRetain(DataFileId id);
+    /// <param name="isForReader">True for a backup or a transfer, which may keep the file long after a checkpoint has replaced it.</param>
+    bool TryRetain(DataFileId id, bool isForReader = false);
 
-    void Release(DataFileId id);
+    void Release(DataFileId id, bool isForReader = false);
 
     bool IsDamaged(DataFileId id);
 

@@ -14,13 +14,17 @@ internal sealed class LiveItemLoader : ISnapshotItems
     /// <param name="values">If not null, the separate values stay in the file.</param>
     public LiveItemLoader(DataFile file, KeyTable table, SnapshotItemLoader loader, ValueStore? values)
     {
-        (_file, _loader, _group) = (file, loader, table.Files.AddFile());
+        (_file, _loader, _group) = (file, loader, table.Files.AddFile(file.Overrides));
         (_group.Id, _group.Length, _group.KeysOffset) = (file.Id, file.Length, file.KeysOffset);
         (_group.ItemCount, _group.ItemBytes, _group.IsDurable) = (file.Count, file.ItemBytes, true);
         _group.ExternalFiles = file.ExternalFiles;
         if (values is null) return;
         (_group.Values, _group.ValueOffsets) = (new ValueFile(values, file.Id, file.KeysOffset), new int[file.Count]);
     }
+
+    /// <summary>Returns the outline of the next item with its <see cref="ExpiryOverride"/>, if it has one.</summary>
+    public ItemOutline OutlineOfNext(in ItemOutline stored) =>
+        _nextEntry < _file.Overrides.Length ? _file.Overrides[_nextEntry].ApplyTo(stored) : stored;
 
     /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
     public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int offset)

@@ -39,6 +39,9 @@ public abstract class Item
     /// </summary>
     internal bool IsLong => Value.Length > LongValueBytes;
 
+    /// <summary>The length of the <see cref="Value"/>, which is known without reading a cold one.</summary>
+    internal virtual int StringLength => Value.Length;
+
     /// <summary>The index of the entry that last changed the item in any way.</summary>
     public LogIndex Version { get; private protected set; }
 

@@ -167,12 +167,13 @@ internal sealed class KeyTable
     /// Enters an item that is stored in <see cref="Heap"/> in place of <paramref name="old"/>, or adds it if that is null. The caller frees
     /// the old block.
     /// </summary>
-    public void Link(Item? old, Item item)
+    /// <returns>The place that the old item had.</returns>
+    public Place Link(Item? old, Item item)
     {
         var (number, address) = (NumberOf(item.Hash), item.Location.Address);
         Observer?.OnChanging(old, item);
         CacheableKeys.OnChange(old, item);
-        Files.OnChanging(old, item);
+        var place = Files.OnChanging(old, item);
         Preserve(item.Hash, old?.Location.Address ?? default, address);
         if (_partitions[number] is not { } partition)
         {
@@ -188,21 +189,22 @@ internal sealed class KeyTable
         {
             Account(old, -1);
             partition.Replace(item.Hash, old.Location.Address, address);
-            return;
+            return place;
         }
 
         partition.Add(item.Hash, address);
         (_slotCounts ??= new int[HashSlot.Count])[HashSlot.Of(item.Key)]++;
         Volatile.Write(ref _count, _count + 1);
+        return place;
     }
 
-    /// <summary>Removes an item, which must be in the table. The caller frees its block.</summary>
-    public void Unlink(Item item)
+    /// <summary>Removes an item, which must be in the table, and returns the place that it had. The caller frees its block.</summary>
+    public Place Unlink(Item item)
     {
         var number = NumberOf(item.Hash);
         Observer?.OnChanging(item, null);
         CacheableKeys.OnChange(item, null);
-        Files.OnChanging(item, null);
+        var place = Files.OnChanging(item, null);
         Preserve(item.Hash, item.Location.Address, default);
         var partition = _partitions[number]!;
         partition.Remove(item.Hash, item.Location.Address);
@@ -211,9 +213,10 @@ internal sealed class KeyTable
         CountStubs(item, null);
         Account(item, -1);
         Volatile.Write(ref _count, _count - 1);
-        if (partition.Count > 0) return;
+        if (partition.Count > 0) return place;
         _used--;
         Volatile.Write(ref _partitions[number], null);
+        return place;
     }
 
     /// <summary>Rewrites the header of a record without moving it, and returns the new view. The caller then links that.</summary>
@@ -286,7 +289,12 @@ internal sealed class KeyTable
 
     private void CountStubs(Item? old, Item? item)
     {
-        if (old is not null && Heap.StubOf(old) is { } stub) Heap.Stubs.Change(stub, -1);
+        if (old is not null && Heap.StubOf(old) is { } stub)
+        {
+            Heap.Stubs.Change(stub, -1);
+            if (old is not ColdItem && item is not null) stub.Address.File.Store.CountRewrite(stub);
+        }
+
         if (item is ColdItem cold) Heap.Stubs.Change(cold, +1);
     }
 

@@ -128,6 +128,18 @@ internal sealed class Keyspace(int number, Databases owner)
         Put(target.Item, item, new Lineage(source, 0));
     }
 
+    /// <summary>Gives a key another expiry, if <see cref="ExpiryChange.KeepsValue"/>. Its value stays where it is, also on disk.</summary>
+    public void SetExpiry(in WriteTarget target, LogIndex version, long expireAt)
+    {
+        var (table, old, change) = (Table, target.Item!, new ExpiryOverride(version, expireAt));
+        var place = table.Files.FindPlaceOfValue(old.Location.Address);
+        if (table.Heap.StubOf(old) is { } stub)
+            Put(stub, new ColdItem(stub.KeyArray, stub.Hash, change.ApplyTo(stub.Outline), stub.Address), new Lineage(stub, 0));
+        else
+            Write(target, old, version, expireAt);
+        if (place != default) table.Files.Return(table.FindStored(target.Key, target.Hash)!, place, hasNewExpiry: true);
+    }
+
     /// <summary>
     /// Opens a string value for modification in place, keeping its expiry. The value is copied first if a reader or a rollback needs it, or
     /// if it outgrows its memory. The span is valid until the next write. A caller that may edit a lock ends with <see cref="EndEdit"/>.
@@ -180,9 +192,9 @@ internal sealed class Keyspace(int number, Databases owner)
 
     public void Remove(Item item)
     {
-        Table.Unlink(item);
+        var place = Table.Unlink(item);
         owner.Observers.OnWrite(number, item, null);
-        _undoLog.Record(this, item, null);
+        _undoLog.Record(this, item, place, null);
     }
 
     /// <summary>Removes an item that no command can see, which therefore does not count as a change.</summary>
@@ -217,9 +229,9 @@ internal sealed class Keyspace(int number, Databases owner)
         var table = Table;
         item.Usage = old?.Usage ?? Usage.New(Clock);
         table.Heap.SetUsage(item.Location.Address, item.Usage);
-        table.Link(old, item);
+        var place = table.Link(old, item);
         owner.Observers.OnWrite(number, old, item);
-        _undoLog.Record(this, old, item, lineage);
+        _undoLog.Record(this, old, place, item, lineage);
     }
 
     /// <summary>Removes all keys.</summary>

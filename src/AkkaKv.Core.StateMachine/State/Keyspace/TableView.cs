@@ -31,11 +31,14 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
     private bool _isCopying;
 
     /// <summary>The files of all stubs that the reader may get.</summary>
-    private DataFileHold? _files = access == ItemAccess.Copy ? table.Heap.Stubs.Hold() : null;
+    private DataFileHold? _files = access == ItemAccess.Copy ? table.Heap.Stubs.Hold(isForReader: true) : null;
 
     public Lock Gate => _gate;
 
     public bool IsClosed => Volatile.Read(ref _table) is null;
+
+    /// <inheritdoc cref="OldVersionReader.KeepsFiles"/>
+    public bool KeepsFiles => !IsClosed && _files is not null;
 
     /// <inheritdoc cref="OldVersionReader.RetainedBytes"/>
     public long RetainedBytes
@@ -109,7 +112,8 @@ internal sealed class TableView(KeyTable table, ItemAccess access, Action<long>?
         }
 
         if (IsExcluded(copy)) _excluded[copy.Class]![copy.Index] = false;
-        if (access == ItemAccess.Copy && _table.Heap.Read(copy, hash, _view) is ColdItem stub) stub.Address.File.AddTo(ref _files);
+        if (access == ItemAccess.Copy && _table.Heap.Read(copy, hash, _view) is ColdItem stub)
+            stub.Address.File.AddTo(ref _files, isForReader: true);
     }
 
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>

@@ -24,18 +24,10 @@ internal readonly struct MemoryUse
     /// <summary>Eviction may lag by at most <see cref="HeapLimit.CommandBytes"/> divided by this number beyond the data's share.</summary>
     private const int HeapLagDivisor = 4;
 
-    /// <summary>With tiering, what can never be cold leaves <c>max-memory</c> divided by this number to the other values.</summary>
-    private const int ValueShareDivisor = 4;
-
-    /// <summary>With tiering, the limit of the resident data; otherwise 0.</summary>
-    private readonly long _residentMax;
-
     /// <summary>With tiering, the memory of the values that can be cold; otherwise 0.</summary>
     private readonly long _offloadableBytes;
 
-    /// <summary>With tiering, the limit of the <see cref="AlwaysResident"/> beside its large collections; otherwise 0.</summary>
-    private readonly long _alwaysResidentMax;
-
+    private readonly DataLimits _dataLimits;
     private readonly KeyValueState _state;
     private readonly MemoryLimits _limits;
 
@@ -45,20 +37,18 @@ internal readonly struct MemoryUse
         _limits = limits;
         Bytes = state.StoredBytes + limits.LocalBytes;
         var servers = limits.Servers;
-        var (max, policy) = state.Settings.Override(new MemoryLimit(servers.Max, limits.Policy));
-        (UnweightedMax, Policy) = (Math.Min(max, servers.Heap.DataBytes), policy);
-        var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.LocalBytes;
-        Max = MemoryFigures.SmallerMax(UnweightedMax, servers.MaxBeside(collectionBytes));
-        HeapBytes = Bytes;
-        if (!servers.IsTiered || !state.Features.HasCheckpoints) return;
+        (var max, Policy) = state.Settings.Override(new MemoryLimit(servers.Max, limits.Policy));
+        if (!servers.IsTiered || !state.Features.HasCheckpoints)
+        {
+            var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.LocalBytes;
+            _dataLimits = DataLimits.WithoutTiering(servers, max, collectionBytes);
+            HeapBytes = Bytes;
+            return;
+        }
 
         var tiers = state.Tiers;
-        var weightedMax = servers.MaxBeside(tiers.AlwaysResidentCollectionBytes + limits.LocalBytes);
-        _residentMax = MemoryFigures.SmallerMax(max, servers.Heap.DataBytes);
         _offloadableBytes = tiers.OffloadableBytes;
-        _alwaysResidentMax = MemoryFigures.SmallerMax(UnweightedAlwaysResidentMax, weightedMax);
-        UnweightedMax = servers.DataMax;
-        Max = Math.Min(servers.DataMax, _alwaysResidentMax + _offloadableBytes);
+        _dataLimits = DataLimits.WithTiering(servers, max, tiers.AlwaysResidentCollectionBytes + limits.LocalBytes, _offloadableBytes);
 
         // Values may fill the data's share, so a command can borrow none of it. LoadBudget adds what they must leave free.
         HeapBytes = Math.Max(servers.Heap.DataBytes, Bytes - OffloadedBytes);
@@ -71,15 +61,15 @@ internal readonly struct MemoryUse
     public long HeapBytes { get; }
 
     /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
-    public long UnweightedMax { get; }
+    public long UnweightedMax => _dataLimits.UnweightedMax;
 
     /// <summary>
     /// The limit of a <see cref="AlwaysResident"/> without large collections; <see cref="UnweightedMax"/> without tiering.
     /// </summary>
-    public long UnweightedAlwaysResidentMax => IsTiered ? _residentMax - ValueShareBytes : UnweightedMax;
+    public long UnweightedAlwaysResidentMax => IsTiered ? _dataLimits.ResidentMax - ValueShareBytes : UnweightedMax;
 
     /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
-    public long Max { get; }
+    public long Max => _dataLimits.Max;
 
     /// <summary>All data. With tiering, its limit is <c>max-data</c>.</summary>
     public Occupancy Data => new(Bytes, IsTiered ? UnweightedMax : Max, _state.StagedBytes, _state.Shard?.Incoming is not null);
@@ -88,7 +78,7 @@ internal readonly struct MemoryUse
     public Occupancy AlwaysResident => !IsTiered ? Data : Data with
     {
         Bytes = Bytes - _offloadableBytes,
-        Max = _alwaysResidentMax,
+        Max = _dataLimits.AlwaysResidentMax,
         StagedBytes = _state.StagedBytes - StagedOffloadableBytes,
     };
 
@@ -98,7 +88,7 @@ internal readonly struct MemoryUse
     /// <summary>With tiering, the always-resident bytes that eviction must free. Sessions count only if they make writes wait.</summary>
     public long AlwaysResidentExcess => IsTiered ? Math.Max(-FreeHeapBytes, AlwaysResident.Excess - _state.SessionBytes) : 0;
 
-    public bool IsTiered => _residentMax > 0;
+    public bool IsTiered => _dataLimits.ResidentMax > 0;
 
     /// <inheritdoc cref="MemoryLimits.LocalBytes"/>
     public long LocalBytes => _limits.LocalBytes;
@@ -149,32 +139,12 @@ internal readonly struct MemoryUse
         }
     }
 
-    /// <summary>
-    /// The part of the data that the policy cannot evict. A database's table counts only if it has no key to evict, because it shrinks with
-    /// the keys. So does derived state.
-    /// </summary>
-    public long UnevictableBytes
-    {
-        get
-        {
-            var (bytes, features) = (_state.UserBytes, _state.Features);
-            for (var database = 0; database <= Databases.SystemDatabase; database++)
-            {
-                if (_state.TableOf(database) is not { Count: > 0 } table) continue;
-                var (all, expiries) = (table.Memory.At(features), table.Expiries);
-                var own = database == Databases.SystemDatabase || table.EvictableCount(Policy) == 0
-                    ? all
-                    : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(features);
-                bytes += own + (database == 0 && _limits.LocalBytes > 0 ? (long)((Int128)_limits.LocalBytes * own / all) : 0);
-            }
-
-            return bytes;
-        }
-    }
+    /// <summary>The part of the data that the policy cannot evict.</summary>
+    public long UnevictableBytes => UnevictableData.BytesOf(_state, Policy, LocalBytes);
 
     private long StagedOffloadableBytes => _state.Staging.Area?.Databases.Tiers.OffloadableBytes ?? 0;
 
-    private long ValueShareBytes => ValueShareOf(_residentMax);
+    private long ValueShareBytes => DataLimits.ValueShareOf(_dataLimits.ResidentMax);
 
     /// <summary>With tiering, by how much the data exceeds the least memory in which it can be served.</summary>
     private long OffloadedBytes => _offloadableBytes - ValueShareBytes;
@@ -183,22 +153,7 @@ internal readonly struct MemoryUse
         Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (AlwaysResident.Max + AlwaysResident.Excess + ValueShareBytes);
 
     /// <summary>What <see cref="Max"/> is without the evictable keys. With tiering, it falls with each value that can be cold.</summary>
-    private long MaxAfterEviction
-    {
-        get
-        {
-            if (_alwaysResidentMax == 0) return Max;
-            var max = _alwaysResidentMax;
-            for (var database = 0; database < Limits.DatabasesMax; database++)
-            {
-                if (_state.TableOf(database) is not { Expiries: var expiries } table) continue;
-                max += expiries.LockOffloadableBytes + (Policy.IsVolatile() ? table.Files.OffloadableBytes - expiries.OffloadableBytes : 0);
-            }
-
-            return Math.Min(Max, max);
-        }
-    }
-
-    /// <summary>Returns the part of <c>max-memory</c> that is for the values that can be cold.</summary>
-    public static long ValueShareOf(long maxMemory) => maxMemory / ValueShareDivisor;
+    private long MaxAfterEviction => _dataLimits.AlwaysResidentMax == 0
+        ? Max
+        : Math.Min(Max, _dataLimits.AlwaysResidentMax + UnevictableData.OffloadableBytesOf(_state, Policy));
 }

@@ -6,6 +6,9 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal abstract class OldVersionReader : IDisposable
 {
+    /// <summary>The reason for a reader that is abandoned because of <see cref="KeepsFiles"/>.</summary>
+    public const string DiskIsFull = "the disk is full, and writes need the space of the files that it keeps";
+
     private volatile bool _isClosed;
     private volatile string? _abandonedBecause;
 
@@ -26,6 +29,9 @@ internal abstract class OldVersionReader : IDisposable
 
     /// <summary>The memory that only this reader keeps alive, as far as it has been measured. For any thread.</summary>
     public abstract long RetainedBytes { get; }
+
+    /// <summary>True if the reader keeps data files on disk, because it may need their cold values.</summary>
+    public abstract bool KeepsFiles { get; }
 
     /// <summary>
     /// The values that the reader has loaded or copied for its current step. They count in the share too, but never make this reader fail

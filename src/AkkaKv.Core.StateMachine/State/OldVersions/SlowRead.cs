@@ -25,11 +25,13 @@ internal sealed class SlowRead : OldVersionReader
 
     public override long RetainedBytes => Items.Bytes + (_hold?.RetainedBytes ?? 0) + Volatile.Read(ref _flushedBytes);
 
+    public override bool KeepsFiles => Volatile.Read(ref _files) is not null;
+
     /// <summary>Keeps a cold value readable. If its file is gone already, the state has changed, and the lookup is repeated.</summary>
     public void HoldFileOf(ColdItem item)
     {
         var file = item.Address.File;
-        lock (_filesGate) (_files ??= new DataFileHold(file.Store.Files)).TryAdd(file.Id);
+        lock (_filesGate) (_files ??= new DataFileHold(file.Store.Files, isForReader: true)).TryAdd(file.Id);
     }
 
     public override void Measure(KeyValueState state)

@@ -72,6 +72,8 @@ internal sealed class PointInTimeView : OldVersionReader
         }
     }
 
+    public override bool KeepsFiles => _tables.Exists(static table => table.View.KeepsFiles);
+
     /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
     internal int Database { get; private set; }
 

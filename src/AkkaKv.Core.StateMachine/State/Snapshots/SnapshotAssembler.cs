@@ -23,6 +23,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private SnapshotItemReader? _items;
     private SnapshotItemLoader? _loader;
     private long _itemsInFiles;
+
+    /// <summary>The block of <see cref="ExpiryOverride"/>s that waits for its data file.</summary>
+    private byte[] _overrides = [];
     private int _sessionsExpected;
     private long _resultsExpected;
     private List<(long Sequence, ReadOnlyMemory<byte> Results)> _results = [];
@@ -89,6 +92,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
         if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Features.HasChecksum))
             throw Damaged("the state checksum is missing or out of order");
+        if (_overrides.Length > 0 && kind != SnapshotBlock.DataFile) throw Damaged("expiries are out of order");
         if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.DataFile or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
         {
@@ -102,12 +106,22 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Results: ReadResults(payload, tail); break;
             case SnapshotBlock.Items: ReadItems(payload, tail); break;
             case SnapshotBlock.Database: ReadDatabase(payload); break;
+            case SnapshotBlock.Expiries when State.Features.ChangesExpiryAlone: _overrides = payload.ToArray(); break;
             case SnapshotBlock.DataFile: ReadDataFile(payload); break;
             case SnapshotBlock.Footer: ReadFooter(payload); break;
             default: ReadPart(kind, payload); break;
         }
 
         _blocks++;
+    }
+
+    /// <summary>
+    /// Links the items that have been read, so that their state may be changed. Returns null unless any are being loaded.
+    /// </summary>
+    public KeyValueState? FlushItems()
+    {
+        if (!loadsItems || !_sessionsRestored || IsComplete) return null;
+        return _loader!.Complete() is { } problem ? throw Damaged(problem) : State;
     }
 
     private void ReadHeader(ReadOnlySpan<byte> payload)
@@ -247,7 +261,15 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (!State.Features.HasCheckpoints || _items!.Count > 0 || _items.IsInCollection) throw Damaged("a data file is out of order");
         if (!DataFile.TryDecode(payload, out var file) || file.Database > LastDatabase || file.Id.Checkpoint > _position.Index)
             throw Damaged("the description of a data file is malformed");
-        digest?.AddFile(file);
+        if (_overrides.Length > 0)
+        {
+            file = ExpiryOverride.TryDecode(_overrides, file, _position.Index, out var overrides)
+                ? file with { Overrides = overrides }
+                : throw Damaged("the expiries of a data file are malformed");
+        }
+
+        digest?.AddFile(file, _overrides);
+        _overrides = [];
         _itemsInFiles += file.LiveCount;
         var values = Preload.Defers(file) ? Values : null;
         if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!, values));
@@ -264,7 +286,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());
         if (loadsItems && Values is not null && (Preload != PreloadRule.AtOnce || State.Tiers.Stubs > 0))
-            State.Residency = new Residency(State, Values, Preload);
+            State.Residency ??= new Residency(State, Values, Preload);
         IsComplete = true;
     }
 

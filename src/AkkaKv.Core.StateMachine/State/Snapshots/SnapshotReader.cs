@@ -91,6 +91,9 @@ internal sealed class SnapshotReader
     /// <exception cref="SoftwareTooOldException">The snapshot has a feature level that this build does not support.</exception>
     public void Append(ReadOnlySpan<byte> bytes) => Blocks.Append(bytes);
 
+    /// <inheritdoc cref="SnapshotAssembler.FlushItems"/>
+    internal KeyValueState? FlushItems() => _assembler.FlushItems();
+
     /// <summary>Returns the state after all bytes have been appended.</summary>
     /// <exception cref="SnapshotDamagedException">The snapshot is truncated, or does not have the expected digest.</exception>
     public KeyValueState Complete()

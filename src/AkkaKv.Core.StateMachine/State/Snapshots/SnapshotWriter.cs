@@ -104,10 +104,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                 view.ReleaseSessions();
                 return WriteNext(output);
             case SnapshotSection.Items when _files.MoveNext():
-                _files.Current.Encode(_block);
-                digest?.AddFile(_files.Current);
-                _itemsWritten += _files.Current.LiveCount;
-                _block.Write(output, SnapshotBlock.DataFile);
+                WriteFile(_files.Current, output);
                 return true;
             case SnapshotSection.Items when HasItems() && view.Database != _database:
                 _database = view.Database;
@@ -127,6 +124,21 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
             default:
                 return false;
         }
+    }
+
+    private void WriteFile(DataFile file, IBufferWriter<byte> output)
+    {
+        var overrides = ExpiryOverride.Encode(file).Span;
+        if (!overrides.IsEmpty)
+        {
+            _block.Put(overrides);
+            _block.Write(output, SnapshotBlock.Expiries);
+        }
+
+        file.Encode(_block);
+        _block.Write(output, SnapshotBlock.DataFile);
+        digest?.AddFile(file, overrides);
+        _itemsWritten += file.LiveCount;
     }
 
     private void FillHeader()

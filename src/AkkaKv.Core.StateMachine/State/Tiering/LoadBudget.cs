@@ -19,6 +19,9 @@ internal sealed class LoadBudget
 
     private readonly RecentValues _recent = new();
 
+    /// <summary>The hashes of the keys that have got another expiry in this entry, while their values may have stayed cold.</summary>
+    private Dictionary<ulong, bool> _renewed = [];
+
     /// <summary>The smallest heap; null unless all servers have tiering.</summary>
     private HeapLimit? _heap;
 
@@ -82,7 +85,17 @@ internal sealed class LoadBudget
         if (use is not null) _bytesAtStart = ResidentBytesOf(databases, features);
     }
 
-    public void EndEntry() => _recent.Clear();
+    public void EndEntry()
+    {
+        _recent.Clear();
+        if (_renewed.Count > 0) _renewed = [];
+    }
+
+    /// <summary>Called before a key gets another expiry without its value.</summary>
+    public void OnExpiryChanging(Item item)
+    {
+        if (IsLimited && MayBeCold(item)) _renewed[item.Hash] = true;
+    }
 
     /// <summary>
     /// Returns the memory that the keys may have on the smallest server. It never falls below that at the start of the entry, because no
@@ -141,7 +154,7 @@ internal sealed class LoadBudget
     private static Item? Find(KeyTable table, scoped ReadOnlySpan<byte> key) => table.FindStored(key, table.Hash(key));
 
     /// <summary>What this entry has written is resident.</summary>
-    private bool MayBeCold(Item item) => item.Version != _entry && DataFileFormat.IsSeparate(item);
+    private bool MayBeCold(Item item) => (item.Version != _entry || _renewed.ContainsKey(item.Hash)) && DataFileFormat.IsSeparate(item);
 
     /// <summary>Returns true if the values that have only been read must give way.</summary>
     private bool IsFull(scoped in Execution x) => HeldBytes + (IsLimited ? x.Log.Databases.UndoLog.AllocatedBytes : 0) >= _loadedBytesMax;
@@ -174,7 +187,7 @@ internal sealed class LoadBudget
         foreach (var key in operation.Keys.In(x.Arguments))
         {
             if (Find(table, key) is not { } item) continue;
-            if (MayBeCold(item))
+            if (MayBeCold(item) && !operation.IgnoresValueOf(item, x.Arguments, x.Features))
             {
                 if (lists) Use(ref x, item);
                 else totals.Add(item, isListed: _recent.Contains(ValueIdentity.Of(table, item)));

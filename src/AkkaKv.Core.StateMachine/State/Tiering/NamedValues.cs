@@ -35,12 +35,11 @@ internal sealed class NamedValues(OperationSet operations)
         var operation = command.Operation;
         var isComplete = !operation.ReadsUnnamedValues && operation is not UploadCommit;
         if (state.TableOf(command.Database) is not { Heap.Stubs.Count: > 0 } table) return isComplete;
-        var readsValues = !operation.IgnoresValues(command.Arguments);
-        if (!readsValues && table.Observer is null) return isComplete;
+        if (operation.IgnoresValues(command.Arguments) && table.Observer is null) return isComplete;
         foreach (var key in operation.Keys.In(command.Arguments))
         {
             if (table.FindStored(key, table.Hash(key), view: _view) is not ColdItem cold) continue;
-            if (!readsValues && !table.Observer!.ReadsValueOf(cold)) continue;
+            if (operation.IgnoresValueOf(cold, command.Arguments, state.Features) && table.Observer?.ReadsValueOf(cold) != true) continue;
             if (values.Bytes > bytesMax && values.ValueAt(cold.Address) is null) return false;
             values.Find(cold, ItemAccess.View);
         }

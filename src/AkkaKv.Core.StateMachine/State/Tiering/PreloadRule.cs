@@ -18,7 +18,7 @@ internal sealed record PreloadRule(bool HasTiering, long BytesMin = 128 * 1024 *
     /// <summary>The rule for the snapshots that a running server receives.</summary>
     public PreloadRule AfterStart => HasTiering ? this : AtOnce;
 
-    /// <summary>Without tiering, more data loads at once, so that a heap that is too small fails before the server joins.</summary>
+    /// <summary>The most data that the heap holds. Without tiering, more loads at once, so that the server fails before it joins.</summary>
     public long HeapBytes { get; init; } = long.MaxValue;
 
     /// <summary>Returns the rule for one checkpoint.</summary>

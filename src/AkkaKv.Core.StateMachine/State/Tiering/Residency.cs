@@ -58,6 +58,12 @@ internal sealed class Residency : IDisposable
     /// <summary>The memory of the values' offsets and of the cache.</summary>
     public long OwnBytes => _offsetBytes + Values.CacheBytes;
 
+    /// <summary>What a manifest needs if every key whose value can be cold gets another expiry.</summary>
+    public long OverrideBytesMax => HasTiering ? _offsetBytes / sizeof(int) * ExpiryOverride.EncodedBytes : 0;
+
+    /// <summary>The memory that dropping values has freed since the last checkpoint was written.</summary>
+    public long DroppedBytes { get; private set; }
+
     /// <summary>False from a checkpoint until the files that it has replaced have been let go.</summary>
     public bool IsSettled => _copied is null && Values.Checkpoints == _checkpoints;
 
@@ -66,7 +72,12 @@ internal sealed class Residency : IDisposable
     {
         // The values of a new checkpoint may be dropped, and the files that it replaces let go.
         if (Values.Checkpoints is var count && count != _checkpoints)
-            (_checkpoints, _copied, _fruitless) = (count, ListCopiedBlocks().GetEnumerator(), 0);
+        {
+            _checkpoints = count;
+            _copied = ListCopiedBlocks().GetEnumerator();
+            _fruitless = DroppedBytes = 0;
+        }
+
         FollowCopies();
         if (!HasTiering) bytesMax = UnlimitedBytes;
         if (_preloader?.Step(bytesMax - (bytesMax / AmpleDivisor) - _state.ResidentBytes) == false) _preloader = null;
@@ -139,6 +150,7 @@ internal sealed class Residency : IDisposable
             MakeStub(table, item);
         }
 
+        DroppedBytes += freed;
         return freed;
     }
 

@@ -71,10 +71,10 @@ internal sealed class StubTable
     }
 
     /// <summary>Keeps the <see cref="Files"/> on disk; null if there are none.</summary>
-    public DataFileHold? Hold()
+    public DataFileHold? Hold(bool isForReader = false)
     {
         DataFileHold? hold = null;
-        foreach (var file in Files) file.AddTo(ref hold);
+        foreach (var file in Files) file.AddTo(ref hold, isForReader);
         return hold;
     }
 

@@ -65,9 +65,7 @@ internal sealed class ValueBuilder(ColdItem cold) : ISnapshotItems
 
     private KeyRecord NewRecord()
     {
-        var (header, item) = (cold.Outline.Header, new RecordItem());
-        var record = KeyRecord.Write(new byte[header.Bytes], 0, header);
-        cold.Key.CopyTo(record.Key);
+        var (record, item) = (cold.NewRecord(), new RecordItem());
         item.Bind(record, cold.Hash, location: default, usage: default);
         Result = item;
         return record;

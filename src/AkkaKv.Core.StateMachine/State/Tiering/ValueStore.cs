@@ -24,6 +24,8 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     private long _cacheBytes;
     private long _reads;
     private long _misses;
+    private long _rewrites;
+    private long _rewrittenBytes;
     private long _checkpoints;
     private long _unannouncedLoads;
     private int _runningReads;
@@ -70,6 +72,12 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     /// <summary>The part of <see cref="Reads"/> that commands which only read have caused.</summary>
     public long Misses => Volatile.Read(ref _misses);
 
+    /// <summary>The cold values that writes have loaded and changed, each of which a checkpoint writes again in full.</summary>
+    public long Rewrites => Volatile.Read(ref _rewrites);
+
+    /// <summary>The size of the <see cref="Rewrites"/>.</summary>
+    public long RewrittenBytes => Volatile.Read(ref _rewrittenBytes);
+
     public long CacheBytes => Volatile.Read(ref _cacheBytes);
 
     /// <summary>The number of calls of <see cref="OnCheckpointWritten"/>.</summary>
@@ -79,6 +87,12 @@ internal sealed class ValueStore(IDataFiles files, IValueReaders readers, long c
     public static long CacheBytesFor(long memoryBytes) => Math.Min(memoryBytes / 64, 2 * 1024 * 1024);
 
     public void CountMiss() => Interlocked.Increment(ref _misses);
+
+    public void CountRewrite(ColdItem item)
+    {
+        Interlocked.Increment(ref _rewrites);
+        Interlocked.Add(ref _rewrittenBytes, item.SnapshotBytes);
+    }
 
     public void OnCheckpointWritten() => Interlocked.Increment(ref _checkpoints);
 

@@ -40,9 +40,9 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
         DropAll(state);
     }
 
-    public bool TryRetain(DataFileId id) => _files.ContainsKey(id);
+    public bool TryRetain(DataFileId id, bool isForReader) => _files.ContainsKey(id);
 
-    public void Release(DataFileId id)
+    public void Release(DataFileId id, bool isForReader)
     {
         // No file is deleted.
     }
@@ -76,7 +76,7 @@ internal sealed class ColdDisk : IDataFiles, IValueReaders
         Values.OnCheckpointWritten();
     }
 
-    private void DropAll(KeyValueState state)
+    public void DropAll(KeyValueState state)
     {
         state.Residency ??= new Residency(state, Values);
         WriteCheckpoint(state);

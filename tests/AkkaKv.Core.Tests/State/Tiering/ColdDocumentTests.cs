@@ -161,7 +161,7 @@ public sealed class ColdDocumentTests
         [MethodImpl(MethodImplOptions.NoInlining)]
         WeakReference Keep()
         {
-            var loaded = (CollectionItem)_log.State.Peek("{a}0:"u8, 0, ItemAccess.View)!.Pin();
+            var loaded = (CollectionItem)ColdItem.LoadAndPin(_log.State.Peek("{a}0:"u8, 0, ItemAccess.View)!);
             versions.OnChanging(loaded, loaded);
             return new WeakReference(loaded);
         }

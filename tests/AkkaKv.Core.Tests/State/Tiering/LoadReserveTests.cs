@@ -99,17 +99,31 @@ public sealed class LoadReserveTests
         var keys = Fill(create, 10_000, count: 1000);
         var heap = new HeapTable(MemoryMax + HeapTable.BesideDataBytesMin, MemoryMax, hasTiering: true);
         var settings = new ReplicationSettings { Self = new(0), Roster = Roster.Configured(1), Configuration = 1, Heap = heap };
-        var guard = new ResidencyGuard(settings with { MemoryBytesMax = MemoryMax, LowestMemoryBytesMax = lowestMax });
+        var guard = new ResidencyGuard(settings with { MemoryBytesMax = MemoryMax, LowestMemoryBytesMax = lowestMax }, StoreRules.Default);
         _log.Disk = null;
 
-        foreach (var key in keys) _log.Do("PEXPIRE", key, "99999999");
-        Assert.True(guard.MustWait(_log.State));
+        foreach (var key in keys) _log.Do("RENAME", key, $"{key}'");
+        Assert.True(guard.IsExceeded(_log.State));
         _disk.WriteCheckpoint(_log.State);
         for (var steps = 0; guard.Step(_log.State); steps++) Assert.InRange(steps, 0, keys.Length);
 
-        Assert.False(guard.MustWait(_log.State));
+        Assert.False(guard.IsExceeded(_log.State));
         Assert.InRange(_log.State.ResidentBytes, (share - 0.05) * MemoryMax, (share + 0.03) * MemoryMax);
         Assert.Equal(MemoryMax * 7 / 8, heap.LimitOf(HeapShare.Data));
+    }
+
+    /// <summary>The next snapshot does not begin before that.</summary>
+    [Fact]
+    public void Residency_settles_after_a_snapshot_below_level_7()
+    {
+        var state = TestLog.AtLevel(FeatureLevel.V6).State;
+        var settings = new ReplicationSettings { Self = new(0), Roster = Roster.Configured(1), Configuration = 1 };
+        state.Residency = new Residency(state, _disk.Values);
+        _disk.Values.OnCheckpointWritten();
+
+        new ResidencyGuard(settings, StoreRules.Default).Step(state);
+
+        Assert.True(state.Residency.IsSettled);
     }
 
     private string Run(params string[] command) => _log.RunEvenIfLarge(writer => writer.Add(command), workBytes: 1 << 30, 64 * MiB);

@@ -16,7 +16,7 @@ public sealed class TieredLimitTests
 
     public static TheoryData<string, string> CheapWrites => new()
     {
-        { "SETRANGE # 20000 x", "APPEND # y" }, { "SETRANGE # 100000 x", "SETBIT # 0 1" }, { "SETRANGE # 20000 x", "EXPIRE # 999" },
+        { "SETRANGE # 20000 x", "APPEND # y" }, { "SETRANGE # 100000 x", "SETBIT # 0 1" }, { "SETRANGE # 20000 x", "GETEX # EX 999" },
         { "SETRANGE # 100000 x", "RENAME # #2" }, { "SETRANGE # 100000 x", "MOVE # 1" }, { "SETRANGE # 100000 x", "COPY # #2" },
         { "RPUSH # a LONG", "LPOP #" }, { "HSET # a LONG", "HEXPIRE # 999 FIELDS 1 a" },
     };

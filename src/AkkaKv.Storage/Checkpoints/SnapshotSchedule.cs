@@ -2,7 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Actors;
+namespace AkkaKv.Storage.Checkpoints;
 
 /// <summary>
 /// Decides when to take a snapshot: after <c>snapshot-after</c> bytes of entries, but not before the log is large enough to justify what
@@ -95,7 +95,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _bytes += entryBytes;
     }
 
-    /// <summary>Makes a snapshot due regardless of the log's size, for another server, an operator, a repair or cleaning.</summary>
+    /// <summary>
+    /// Makes a snapshot due regardless of the log's size, for another server, an operator or a <see cref="CheckpointReason"/>.
+    /// </summary>
     public void OnRequested() => _isRequested = true;
 
     /// <summary>Records a change in free disk space.</summary>
