@@ -295,6 +295,10 @@ public sealed class ScenarioTests
         Run(Mutant.None, TieringScenarios.DamageWhileAServerIsDown, TieringScenarios.Plan);
 
     [Fact]
+    public void Damaged_value_is_repaired_after_its_key_has_got_another_expiry() =>
+        Run(Mutant.None, TieringScenarios.DamagedValueGetsAnotherExpiry, TieringScenarios.Plan);
+
+    [Fact]
     public void Standby_that_gets_no_votes_is_caught() => AssertCaught(StandbyMutants.NoVotes);
 
     [Fact]

@@ -85,7 +85,9 @@ internal sealed class ValueRepair(ReplicationSettings settings, Ready ready, lon
         for (var left = Math.Min(_queue.Count, BatchCountMax); left > 0 && bytes < BatchBytesMax; left--)
         {
             var (id, requests) = _queue.Dequeue();
-            if (!_byId.TryGetValue(id, out var item) || state.Residency?.Find(item) is not var (database, _, _))
+
+            // A new expiry gives the key another version, and leaves its value where it is.
+            if (!_byId.TryGetValue(id, out var listed) || state.Residency?.Find(listed) is not var (database, _, item))
             {
                 _byId.Remove(id);
                 continue;

@@ -119,6 +119,8 @@ public sealed class ClusterReportTests
     [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:400", null)]
     [InlineData("disk_reserve_bytes:0", null)]
     [InlineData("tiering_damaged_values:2", "damaged cold values")]
+    [InlineData("tiering_rewrites:1000\ntiering_rewritten_bytes:470000000", "1000 writes have changed cold values")]
+    [InlineData("tiering_rewrites:100000\ntiering_rewritten_bytes:470000000", null)]
     [InlineData("snapshot_damaged:1", "a file of its snapshot is damaged")]
     public async Task Disk_that_would_fail_a_transfer_or_a_restart_is_only_a_warning(string fields, string? warning)
     {

@@ -103,6 +103,26 @@ internal static class TieringScenarios
         driver.Finish();
     }
 
+    /// <summary>A key gets another expiry after its value has been found damaged, and before any request for it has arrived.</summary>
+    public static void DamagedValueGetsAnotherExpiry(ScenarioDriver driver)
+    {
+        Fill(driver);
+        driver.Run(2_000);
+        var (server, replica) = (driver.Servers[1], driver.Servers[1].Replica!);
+        var stub = ServerTiering.StubsOf(replica.State).Single(static stub => stub.Key.SequenceEqual("page0"u8));
+        driver.Filter = static sent => sent.Message is StoreMessage.RequestValue ? Delivery.Lost : Delivery.Normal;
+        server.Tiering.Damage(stub);
+        replica.State.Residency!.Values.Prefetch(stub);
+        driver.RunUntil(() => replica.DamagedValues == 1, "the damage is found");
+
+        driver.Execute(1, "EXPIRE", "page0", "99999");
+        driver.Filter = static _ => Delivery.Normal;
+
+        driver.RunUntil(() => replica.DamagedValues == 0, "the value is repaired");
+        if (server.Tiering.UnreadableStates > 0) throw new ScenarioFailedException("the state was given up");
+        driver.Finish();
+    }
+
     private static void Fill(ScenarioDriver driver)
     {
         foreach (var server in driver.Servers) server.Tiering.FixedMode = TieringMode.DropsAll;
