@@ -88,7 +88,8 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
 
         await shell.ExitCodeAsync();
 
-        Assert.Matches("(?s)^Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", shell.Output);
+        Assert.Matches(
+            @"(?s)^(Restoring: [^\n]*\n)*Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", shell.Output);
         Assert.False(File.Exists(Folder.At("-")));
     }
 
