@@ -31,7 +31,7 @@ public sealed class SubcommandLoginTests : ProcessTestBase
         await ExpectAsync(ExitCode.Success, "read back", ["backup", Folder.At("backup"), .. named], passwordVariable: "overridden");
         await ExpectAsync(ExitCode.Success, "1 key", ["restore", Folder.At("backup"), "--force", .. uri]);
         await ExpectAsync(ExitCode.Success, "1 key", ["export", Folder.At("commands"), .. uri]);
-        await ExpectAsync(ExitCode.Success, "Linearizable", ["verify", "--seconds", "1", "--clients", "1", .. named]);
+        await ExpectAsync(ExitCode.Success, "Linearizable", ["verify", "--seconds", "3", "--clients", "1", .. named]);
         await ExpectAsync(ExitCode.Success, "SET", ["bench", "SET", "--seconds", "1", "--clients", "1", "--keys", "10", .. uri]);
         await ExpectAsync(ExitCode.RuntimeFailure, "exit code 1", ["restart", .. named, "--", "false"]);
 
