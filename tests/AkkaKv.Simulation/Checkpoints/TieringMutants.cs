@@ -49,7 +49,7 @@ internal static class TieringMutants
         {
             Begin = static (storage, state) =>
             {
-                state.TableOf(0)!.Files.ListFiles().ForEach(static file => Array.Clear(file.Overrides));
+                state.TableOf(0)!.Files.ListFiles().ForEach(static file => file.Overrides = null);
                 return storage.Checkpoints.Begin(state);
             },
         },

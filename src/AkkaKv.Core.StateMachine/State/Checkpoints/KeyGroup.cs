@@ -18,12 +18,9 @@ internal class KeyGroup
 
 /// <summary>The keys whose current versions are in one data file. The file's other items are dead.</summary>
 /// <param name="number">See <see cref="Place.Group"/>.</param>
-internal sealed class FileGroup(ushort number, ExpiryOverride[] overrides) : KeyGroup
+internal sealed class FileGroup(ushort number, ExpiryOverrides? overrides) : KeyGroup
 {
     private byte[] _live = [];
-
-    /// <summary>True if a checkpoint may have the array of the <see cref="Overrides"/>, which must then be copied.</summary>
-    private bool _areOverridesShared;
 
     public ushort Number => number;
 
@@ -50,7 +47,9 @@ internal sealed class FileGroup(ushort number, ExpiryOverride[] overrides) : Key
     public IReadOnlyList<DataFileId> ExternalFiles { get; set; } = [];
 
     /// <inheritdoc cref="DataFile.Overrides"/>
-    public ExpiryOverride[] Overrides { get; private set; } = overrides;
+    public ExpiryOverrides? Overrides { get; set; } = overrides;
+
+    public long OverrideBytes => Overrides?.MemoryBytes ?? 0;
 
     /// <summary>How often a key has left the file and has come back.</summary>
     public long Returns { get; set; }
@@ -76,26 +75,17 @@ internal sealed class FileGroup(ushort number, ExpiryOverride[] overrides) : Key
         _live[entry / 8] ^= (byte)(1 << (entry % 8));
     }
 
-    public bool HasOverride(int entry) => entry < Overrides.Length && Overrides[entry].IsSet;
-
-    public void SetOverride(int entry, ExpiryOverride value)
-    {
-        if (Overrides.Length == 0) Overrides = new ExpiryOverride[ItemCount];
-        else if (_areOverridesShared) Overrides = [.. Overrides];
-        _areOverridesShared = false;
-        Overrides[entry] = value;
-    }
+    public bool HasOverride(int entry) => Overrides?[entry].IsSet == true;
 
     /// <summary>Describes the file with the items that are live now.</summary>
     public DataFile Describe(int database)
     {
         var live = new byte[DataFile.BitmapBytesOf(ItemCount)];
         _live.AsSpan(0, Math.Min(_live.Length, live.Length)).CopyTo(live);
-        _areOverridesShared = true;
         return new DataFile(database, Id, Length, KeysOffset, ItemCount, ItemBytes, live)
         {
             ExternalFiles = ExternalFiles,
-            Overrides = Overrides,
+            Overrides = Overrides?.Share(),
         };
     }
 

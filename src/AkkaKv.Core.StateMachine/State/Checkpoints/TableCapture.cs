@@ -62,7 +62,7 @@ internal sealed class TableCapture : ITableReader
     /// <summary>Null unless values may be cold.</summary>
     public ValueStore? Values { get; init; }
 
-    /// <summary>The files of earlier checkpoints that this one refers to. The reader takes them, which frees their overrides.</summary>
+    /// <summary>The files of earlier checkpoints that this one refers to. The reader takes them.</summary>
     public Queue<DataFile> KeptFiles { get; } = [];
 
     /// <summary>True once all keys have been taken, or the capture has been abandoned.</summary>
@@ -186,7 +186,7 @@ internal sealed class TableCapture : ITableReader
     /// <summary>An item that exceeds the size of a file gets one of its own, which never needs cleaning.</summary>
     private bool TryAddEntry(Item item, out Place place)
     {
-        if (_file is null) _written.Add(_file = _files.AddFile(overrides: []));
+        if (_file is null) _written.Add(_file = _files.AddFile(overrides: null));
         place = new Place(_file.Number, (ushort)_file.ItemCount);
         var bytes = _file.ItemBytes + item.SnapshotBytes;
         if (_file.ItemCount == DataFile.CountMax || (_file.ItemCount > 0 && bytes > _fileBytesMax)) return false;

@@ -98,8 +98,10 @@ internal sealed class TableFiles
             Move(item.Location.Address, item, place);
             file.Returns++;
             if (!hasNewExpiry && !file.HasOverride(place.Entry)) return;
-            if (file.Overrides.Length == 0) OverrideBytes += (long)file.ItemCount * ExpiryOverride.MemoryBytes;
-            file.SetOverride(place.Entry, new ExpiryOverride(item.Version, item.ExpireAt));
+            var earlierBytes = file.OverrideBytes;
+            file.Overrides ??= new ExpiryOverrides(file.ItemCount);
+            file.Overrides[place.Entry] = new ExpiryOverride(item.Version, item.ExpireAt);
+            OverrideBytes += file.OverrideBytes - earlierBytes;
         }
     }
 
@@ -164,13 +166,13 @@ internal sealed class TableFiles
 
     /// <summary>Adds the group of a new file. If no number is left, the group gets 0, and the file's keys stay dirty.</summary>
     /// <param name="overrides">See <see cref="FileGroup.Overrides"/>.</param>
-    public FileGroup AddFile(ExpiryOverride[] overrides)
+    public FileGroup AddFile(ExpiryOverrides? overrides)
     {
         var number = _groups.IndexOf(null, FirstFileNumber) is >= 0 and var free ? free : _groups.Count;
-        if (number > ushort.MaxValue) return new FileGroup(0, []);
+        if (number > ushort.MaxValue) return new FileGroup(0, overrides: null);
         if (number == _groups.Count) _groups.Add(null);
         var file = new FileGroup((ushort)number, overrides);
-        OverrideBytes += (long)overrides.Length * ExpiryOverride.MemoryBytes;
+        OverrideBytes += file.OverrideBytes;
         _groups[number] = file;
         return file;
     }
@@ -225,7 +227,8 @@ internal sealed class TableFiles
         lock (Gate)
         {
             Assign(numbers, null);
-            OverrideBytes = _groups.OfType<FileGroup>().Sum(static file => (long)file.Overrides.Length) * ExpiryOverride.MemoryBytes;
+            foreach (var file in _groups.OfType<FileGroup>()) file.Overrides?.EndSharing();
+            OverrideBytes = _groups.OfType<FileGroup>().Sum(static file => file.OverrideBytes);
             _capture = null;
         }
     }

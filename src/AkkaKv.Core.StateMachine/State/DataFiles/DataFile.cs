@@ -27,8 +27,8 @@ internal sealed record DataFile(int Database, DataFileId Id, long Length, long K
     /// <summary>The files that have the external values of the live items. The manifest holds them, but they may be missing.</summary>
     public IReadOnlyList<DataFileId> ExternalFiles { get; init; } = [];
 
-    /// <summary>One for each item, or empty if none has one. They are a block of their own, which only a load decodes.</summary>
-    public ExpiryOverride[] Overrides { get; init; } = [];
+    /// <summary>Null if no item has one. They are a block of their own, which only a load decodes.</summary>
+    public ExpiryOverrides? Overrides { get; init; }
 
     /// <summary>A checkpoint with such a file never leaves its server (rule R38).</summary>
     public bool HasExternalValues => ExternalFiles.Count > 0;

@@ -23,8 +23,7 @@ internal sealed class LiveItemLoader : ISnapshotItems
     }
 
     /// <summary>Returns the outline of the next item with its <see cref="ExpiryOverride"/>, if it has one.</summary>
-    public ItemOutline OutlineOfNext(in ItemOutline stored) =>
-        _nextEntry < _file.Overrides.Length ? _file.Overrides[_nextEntry].ApplyTo(stored) : stored;
+    public ItemOutline OutlineOfNext(in ItemOutline stored) => _file.Overrides?[_nextEntry].ApplyTo(stored) ?? stored;
 
     /// <summary>Begins an item with a separate value. Returns what receives that; null if it is not needed.</summary>
     public ISnapshotItems? BeginSeparate(in ItemOutline outline, ReadOnlySpan<byte> key, int offset)

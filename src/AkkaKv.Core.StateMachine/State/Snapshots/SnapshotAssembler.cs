@@ -263,7 +263,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             throw Damaged("the description of a data file is malformed");
         if (_overrides.Length > 0)
         {
-            file = ExpiryOverride.TryDecode(_overrides, file, _position.Index, out var overrides)
+            file = ExpiryOverrides.TryDecode(_overrides, file, _position.Index, out var overrides)
                 ? file with { Overrides = overrides }
                 : throw Damaged("the expiries of a data file are malformed");
         }

@@ -34,7 +34,7 @@ namespace AkkaKv.Core.State;
 /// DataFile   database u8, checkpoint i64, hash u64, length i64, offset of the keys i64, items i32, their bytes i64,
 ///            one bit per item that is set if it is live,
 ///            (checkpoint i64, hash u64)... of its external files             in a checkpoint, in place of Items and Database (level 7)
-/// Expiries   <see cref="ExpiryOverride"/>s                                    before a DataFile whose live items have any (level 8)
+/// Expiries   <see cref="ExpiryOverrides"/>                                    before a DataFile whose live items have any (level 8)
 /// Footer     items i64, preceding blocks i64                                 exactly one, last
 /// </code>
 /// A collection stores its element count instead of the value length, and its elements instead of the value. Each element is encoded as in

@@ -128,7 +128,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
     private void WriteFile(DataFile file, IBufferWriter<byte> output)
     {
-        var overrides = ExpiryOverride.Encode(file).Span;
+        var overrides = ExpiryOverrides.Encode(file).Span;
         if (!overrides.IsEmpty)
         {
             _block.Put(overrides);

@@ -104,6 +104,36 @@ public sealed class ExpiryChangeTests
         Assert.Equal((0, 20, "100"), (_disk.Values.Reads, _cold.State.Count, Run("TTL", "key1")));
     }
 
+    [Fact]
+    public void Small_keys_in_the_same_file_cost_no_memory_for_a_new_expiry()
+    {
+        const string Script = "for i = 1, 10000 do redis.call('SET', i, i % 100 == 0 and ARGV[1] or 'v', 'EX', 100) end";
+        Run("EVAL", Script, "0", new string('v', 1_000));
+
+        Run("EVAL", "for i = 100, 10000, 100 do redis.call('EXPIRE', i, 200) end", "0");
+
+        Assert.InRange(_cold.State.Tiers.OverrideBytes, 100 * 16, 100 * 64);
+    }
+
+    [Fact]
+    public void Checkpoint_keeps_the_expiry_of_its_own_time_and_its_copy_is_counted()
+    {
+        Run("SET", "key", new string('v', 2_000));
+        Run("EXPIRE", "key", "100");
+        var (state, expiry, bytes) = (_cold.State, Stub.ExpireAt, _cold.State.Tiers.OverrideBytes);
+        var limits = new CleaningLimits(FileBytesMax: MiB, CopiedBytesMax: 0, IsSpaceLow: false);
+        var (view, tables) = state.OpenCheckpoint(new CleaningPlan(state, limits, static _ => true));
+        var kept = tables.SelectMany(table => table.KeptFiles).Single(file => file.Overrides is not null);
+        _cold.Disk = null;
+
+        _cold.RunEvenIfLarge(writer => writer.Add("EXPIRE", "key", "200"), 1L << 32, 128 * MiB);
+
+        Assert.Equal((expiry, true), (kept.Overrides![0].ExpireAt, Stub.ExpireAt > expiry));
+        Assert.InRange(state.Tiers.OverrideBytes, bytes + 16, 2 * bytes);
+        using (view) tables.ForEach(table => table.End(isDurable: false));
+        Assert.Equal(bytes, state.Tiers.OverrideBytes);
+    }
+
     private ColdItem Stub => Assert.IsType<ColdItem>(_cold.State.Peek("key"u8, 0, ItemAccess.View));
 
     private string Run(params string[] command) => Run(writer => writer.Add(command));
