@@ -146,6 +146,11 @@ internal sealed class OwnSnapshots(
             replica.DamagedValues, key);
     }
 
+    private static bool IsTemporary(Exception failure) =>
+        failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException or ColdValueException;
+
+    private static bool IsReadBackFailure(Exception failure) => failure is SnapshotDamagedException or DamagedDataException;
+
     private void WaitForSpace(long bytes)
     {
         schedule.OnRequested(); // The snapshot stays due when the shortage ends.
@@ -167,13 +172,9 @@ internal sealed class OwnSnapshots(
         files.TakeAsync(checkpoint).PipeTo(
             actor,
             success: length => Then(() => OnTaken(checkpoint, length, started)),
-            failure: failure => failure switch
-            {
-                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException or ColdValueException =>
-                    Then(() => OnFailed(failure)),
-                SnapshotDamagedException or DamagedDataException => Then(() => OnUnreadable(failure)),
-                _ => new KeyValueActor.Failed(failure),
-            });
+            failure: failure => IsTemporary(failure) ? Then(() => OnFailed(failure))
+                : IsReadBackFailure(failure) ? Then(() => OnUnreadable(failure))
+                : new KeyValueActor.Failed(failure));
     }
 
     private void Spill(KeyValueState state)
@@ -182,7 +183,7 @@ internal sealed class OwnSnapshots(
         files.SpillAsync(state).PipeTo(
             actor,
             success: () => Then(() => _spillsUntil = Instant.LongAgo),
-            failure: failure => failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException
+            failure: failure => IsTemporary(failure) || IsReadBackFailure(failure)
                 ? Then(() => OnSpillFailed(failure))
                 : new KeyValueActor.Failed(failure));
     }

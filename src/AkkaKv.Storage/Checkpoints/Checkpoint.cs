@@ -53,6 +53,15 @@ internal sealed class Checkpoint
         set => _stage = value;
     }
 
+    /// <summary>Releases what a state has captured. If it was written, its values may leave memory; otherwise they stay dirty.</summary>
+    public static void EndCapture(PointInTimeView view, List<TableCapture> tables, DataFileDirectory directory, bool isWritten)
+    {
+        view.Dispose();
+        foreach (var table in tables) table.End(isWritten);
+        tables.Clear();
+        if (isWritten) directory.Values?.OnCheckpointWritten();
+    }
+
     /// <summary>Writes the files and reads them back, on any thread. A failure leaves none of them, and their keys dirty.</summary>
     /// <param name="operations">The commands that this build supports. Only simulations use a different set.</param>
     /// <returns>The size of the snapshot, with all of its data files.</returns>
@@ -72,10 +81,7 @@ internal sealed class Checkpoint
         }
         finally
         {
-            view.Dispose();
-            foreach (var table in _tables) table.End(isDurable);
-            if (isDurable) _snapshots.DataFiles.Values?.OnCheckpointWritten();
-            _tables.Clear();
+            EndCapture(view, _tables, _snapshots.DataFiles, isDurable);
             _earlierFiles.Dispose();
             (_view, Stage) = (null, isDurable ? CheckpointStage.Written : CheckpointStage.Failed);
         }

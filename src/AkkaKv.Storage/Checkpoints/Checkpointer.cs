@@ -83,7 +83,7 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         return budget.DataFileBytes > usualBytes + (liveBytes / CopiedDivisor) + (options.DataFileBytes / CopiedDivisor);
     }
 
-    /// <summary>The next entries can make more keys dirty than the reserve covers without adding data, as LSET does.</summary>
+    /// <summary>The next entries can make more keys dirty than the reserve covers without adding data, as LPOP does.</summary>
     public CheckpointSpace Measure(KeyValueState state)
     {
         if (budget.HasSpaceToApply(state.Size)) return CheckpointSpace.Enough;

@@ -50,9 +50,7 @@ internal sealed class ValueSpill(DataFileDirectory directory)
         }
         finally
         {
-            view.Dispose();
-            foreach (var table in tables) table.End(isWritten);
-            if (isWritten) directory.Values!.OnCheckpointWritten();
+            Checkpoint.EndCapture(view, tables, directory, isWritten);
         }
     }
 }
