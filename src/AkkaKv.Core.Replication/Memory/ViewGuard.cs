@@ -102,7 +102,7 @@ internal sealed class ViewGuard(HeapTable heap, IClock clock)
     {
         Collect(state);
         foreach (var reader in _readers.Where(static reader => reader is { HasEnded: false, KeepsFiles: true }))
-            reader.Abandon(OldVersionReader.DiskIsFull);
+            reader.AbandonForDiskSpace();
     }
 
     private void Count()

@@ -129,7 +129,7 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
         {
             End(failure.Error);
         }
-        catch (InsufficientMemoryException failure) when (failure.Message == OldVersionReader.DiskIsFull)
+        catch (InsufficientMemoryException failure) when (_view is { IsAbandonedForDiskSpace: true })
         {
             End($"MISCONF the backup was cancelled: {failure.Message}. Add disk space, or take it when less is written");
         }

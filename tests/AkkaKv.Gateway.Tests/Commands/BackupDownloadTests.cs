@@ -59,6 +59,22 @@ public sealed class BackupDownloadTests : GatewayTestBase
         Assert.Equal(900_000, reader.Complete().Find("b"u8)!.Value.Length);
     }
 
+    [Theory]
+    [InlineData(true, "-MISCONF the backup was cancelled: the disk is full")]
+    [InlineData(false, "-OOM the backup was cancelled: too much has changed")]
+    public void Cancelled_backup_says_whether_the_disk_or_the_memory_is_short(bool isDiskFull, string error)
+    {
+        var client = Fixture.Connect();
+        client.Run("SETRANGE a 1999999 x => 2000000", "SETRANGE b 1999999 x => 2000000", "BACKUP BEGIN => 1");
+        NextChunk(client, "1");
+        var view = Assert.Single(Fixture.Replica.State.NewReaders);
+
+        if (isDiskFull) view.AbandonForDiskSpace();
+        else view.Abandon("too much has changed");
+
+        Assert.StartsWith(error, client.Do("BACKUP", "NEXT", "1"), StringComparison.Ordinal);
+    }
+
     /// <summary>Polls until the next chunk is available. Returns null after the last chunk.</summary>
     private static byte[]? NextChunk(RawClient client, string number)
     {

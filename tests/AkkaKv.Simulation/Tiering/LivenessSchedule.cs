@@ -62,7 +62,7 @@ internal sealed class LivenessSchedule
             }
         }
 
-        if (backups.Exists(static view => view.AbandonedBecause == OldVersionReader.DiskIsFull)) Events.Add("backup ended");
+        if (backups.Exists(static view => view.IsAbandonedForDiskSpace)) Events.Add("backup ended");
         Finish(backups);
     }
 

@@ -6,9 +6,6 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal abstract class OldVersionReader : IDisposable
 {
-    /// <summary>The reason for a reader that is abandoned because of <see cref="KeepsFiles"/>.</summary>
-    public const string DiskIsFull = "the disk is full, and writes need the space of the files that it keeps";
-
     private volatile bool _isClosed;
     private volatile string? _abandonedBecause;
 
@@ -20,6 +17,9 @@ internal abstract class OldVersionReader : IDisposable
 
     /// <summary>Why the reader must fail; null unless it is abandoned.</summary>
     public string? AbandonedBecause => _abandonedBecause;
+
+    /// <summary>True if the reader has been abandoned because it <see cref="KeepsFiles"/>, and not for its memory.</summary>
+    public bool IsAbandonedForDiskSpace { get; private set; }
 
     /// <summary>True for the server's own snapshot, without which its disk would fill. Applying waits for it.</summary>
     public bool IsOwnSnapshot { get; set; }
@@ -53,6 +53,12 @@ internal abstract class OldVersionReader : IDisposable
         _abandonedBecause = reason;
         Interlocked.MemoryBarrier(); // A reader that has seen a released record being reused must see the reason too.
         Release();
+    }
+
+    public void AbandonForDiskSpace()
+    {
+        IsAbandonedForDiskSpace = true;
+        Abandon("the disk is full, and writes need the space of the files that it keeps");
     }
 
     /// <exception cref="InsufficientMemoryException">The reader has been abandoned.</exception>
