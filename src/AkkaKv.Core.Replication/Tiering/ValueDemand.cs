@@ -7,7 +7,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Tells which commands may leave values in memory that only a checkpoint lets go (rule R38). These wait or are refused when checkpoints
-/// are behind. Deletions, changes of an expiry and locks never are.
+/// are behind. Locks, deletions of whole keys, and changes of an expiry that do not read the value, never do. Removing an element from a
+/// value that can be cold does, because the rest of that value must be written again.
 /// </summary>
 internal sealed class ValueDemand(OperationSet operations)
 {
@@ -46,7 +47,9 @@ internal sealed class ValueDemand(OperationSet operations)
         foreach (var key in operation.Keys.In(command.Arguments))
         {
             if (table.FindStored(key, table.Hash(key)) is not { } item || !DataFileFormat.IsSeparate(item)) continue;
-            if (operation.OnlyRemoves && item.Type == ItemType.String) continue; // GETDEL leaves nothing of it.
+
+            // A string has no elements, so a removal leaves nothing of it.
+            if (operation.OnlyRemoves && item.Type == ItemType.String) continue;
             if (!operation.IgnoresValueOf(item, command.Arguments, state.Features)) return true;
         }
 

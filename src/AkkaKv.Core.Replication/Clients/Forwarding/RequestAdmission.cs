@@ -12,9 +12,9 @@ internal sealed class RequestAdmission(
     ReplicationSettings settings, StoreRules rules, IClock clock, ReplicaLog log, LogApplier applier, LeaderView leader,
     MemoryGuard memory, RequestForwarder forwarder)
 {
-    private readonly EvictionQueue _waiting = new(settings);
+    private readonly AdmissionQueue _waiting = new(settings);
     private readonly OperationReader _commands = new();
-    private readonly ValueDemand _demand = new(OperationSet.Supported);
+    private readonly ValueDemand _demand = new(settings.Operations);
 
     /// <summary>The number of servers, whose clients may all write at the same time.</summary>
     private int _servers = 1;
@@ -110,7 +110,7 @@ internal sealed class RequestAdmission(
         RefuseWaiting(!leader.IsServing ? refusalWithoutLeader : AwaitsCheckpoint ? ReplyStatus.Busy : ReplyStatus.EvictionStalled);
     }
 
-    /// <summary>Refuses the requests that wait for eviction.</summary>
+    /// <summary>Refuses the requests that wait for eviction or a checkpoint.</summary>
     public void RefuseWaiting(ReplyStatus status) => RefuseWaiting(static _ => true, status);
 
     /// <summary>Refuses the requests that need disk space and have not been sent to a leader.</summary>

@@ -3,10 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The requests that wait for eviction to make room (rule R23). None of their commands has been executed. All times are
-/// <see cref="ServiceClock"/> times.
+/// The requests that wait until eviction (rule R23) or a checkpoint (rule R38) has freed memory. None of their commands has been executed.
+/// All times are <see cref="ServiceClock"/> times.
 /// </summary>
-internal sealed class EvictionQueue(ReplicationSettings settings)
+internal sealed class AdmissionQueue(ReplicationSettings settings)
 {
     /// <summary>While keys are being removed, requests fail if none has been released for this many request timeouts.</summary>
     private const int TimeoutsMax = 12;
@@ -52,7 +52,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings)
     public void Return(ClientRequest request, Instant now) => Add(_returned, request, now);
 
     /// <summary>Removes the oldest request.</summary>
-    /// <param name="hasLeader">False if no leader serves. Room then comes only from timeouts, which must not extend the deadline.</param>
+    /// <param name="hasLeader">False if no leader serves. Requests then leave only by timeouts, which must not extend the deadline.</param>
     public bool TryTake(bool hasLeader, Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
         request = _returned.Count > 0 ? _returned.Take() : _unsent.Count > 0 ? _unsent.Take() : null;
