@@ -28,7 +28,7 @@ internal static class InfoCommand
     public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(context, arguments,
     [
         ("Server", context.Gateway.Topology.IsClusterMode && context.Client.IsStackExchangeRedis ? ServerAsValkey : Server),
-        ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
+        ("Clients", Clients), ("Memory", Memory), ("Persistence", PersistenceFields.Write), ("Stats", StatisticsFields.WriteTotals),
         ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, text) => Modules.WriteInfo(text)),
         ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
         ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace),
@@ -123,56 +123,6 @@ internal static class InfoCommand
     {
         foreach (var (name, value) in MemoryFields.Of(gateway))
             Field(text, name, value);
-    }
-
-    private static void Persistence(GatewayContext gateway, StringBuilder text)
-    {
-        var status = gateway.View.Status;
-        Field(text, "loading", status.Ready ? 0 : 1);
-        Field(text, "async_loading", 0);
-        var saved = Math.Max(status.Snapshot.Value, gateway.Backups.SavedIndex);
-        Field(text, "rdb_changes_since_last_save", Math.Max(0, gateway.View.State.AppliedIndex.Value - saved)); // In log entries.
-        Field(text, "rdb_bgsave_in_progress", 0);
-        Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
-        Field(text, "rdb_last_bgsave_status", status.IsSnapshotUnreadable ? "err" : "ok");
-        Field(text, "aof_enabled", 1);
-        Field(text, "aof_rewrite_in_progress", 0);
-        Field(text, "aof_rewrite_scheduled", 0);
-        Field(text, "aof_last_bgrewrite_status", "ok");
-        Field(text, "aof_last_write_status", status.Room <= DiskRoom.Short ? "err" : "ok"); // The disk is full.
-        Field(text, "checkpoint_last_index", status.Snapshot.Value);
-        Storage(gateway.View.ReadStorage(), text);
-    }
-
-    private static void Storage(StorageStatus storage, StringBuilder text)
-    {
-        Field(text, "checkpoint_last_time", storage.CheckpointTime / 1000);
-        Field(text, "checkpoint_last_duration_ms", (long)storage.CheckpointDuration.TotalMilliseconds);
-        Field(text, "checkpoint_last_written_bytes", storage.CheckpointBytes);
-        Field(text, "checkpoint_total_written_bytes", storage.WrittenBytes);
-        Field(text, "data_files", storage.DataFiles);
-        Field(text, "data_files_bytes", storage.DataFileBytes);
-        Field(text, "data_files_dead_bytes", storage.DeadBytes);
-        Field(text, "dirty_bytes", storage.DirtyBytes);
-        Field(text, "disk_reserve_bytes", storage.ReserveBytes);
-        if (storage.FreeBytes is { } free)
-            Field(text, "disk_free_bytes", free);
-        Field(text, "scrub_last_time", storage.ScrubTime / 1000);
-        Field(text, "damaged_files_found", storage.DamagedFiles);
-        Field(text, "snapshot_damaged", storage.IsDamaged ? 1 : 0);
-        Field(text, "values_to_preload", storage.ValuesToPreload);
-        if (storage.Load is { Total: > 0 } load)
-        {
-            Field(text, "loading_total_bytes", load.Total);
-            Field(text, "loading_loaded_bytes", load.Done);
-            Field(text, "loading_loaded_perc", (100.0 * load.Done / load.Total).ToString("0.00", CultureInfo.InvariantCulture));
-        }
-
-        if (storage.Replay is { Total: > 0 } replay)
-        {
-            Field(text, "loading_total_entries", replay.Total);
-            Field(text, "loading_replayed_entries", replay.Done);
-        }
     }
 
     /// <summary>
