@@ -29,6 +29,9 @@ internal static unsafe partial class NativeSocket
     /// <summary>Returned instead of a byte count when the connection is broken.</summary>
     public const int Broken = -2;
 
+    /// <summary>The default of <see cref="LimitUnsent"/>. Linux would buffer 4 MiB for each peer that does not read.</summary>
+    public const int UnsentBytesMax = 256 * 1024;
+
     private const int Interrupted = 4;
     private const int Again = 11;
 
@@ -38,22 +41,46 @@ internal static unsafe partial class NativeSocket
     private const int CloseOnExec = 0x80000;
 
     /// <summary>
-    /// Limits unsent data in the kernel to 256 KiB (TCP_NOTSENT_LOWAT). Otherwise Linux buffers 4 MiB for each peer that does not read,
-    /// which takes time to fill and is not counted by any of the server's memory limits. Data in flight is not limited, so high-latency
-    /// links keep their throughput.
+    /// Makes a socket writable only while it holds less unsent data than this (TCP_NOTSENT_LOWAT). It may still fill its last segment, of
+    /// up to 64 KiB. Data in flight is not limited, so high-latency links keep their throughput.
     /// </summary>
-    public static void LimitUnsent(Socket socket)
+    public static void LimitUnsent(Socket socket, int bytes = UnsentBytesMax)
     {
         const int NotSentLowWater = 25;
         try
         {
             if (OperatingSystem.IsLinux())
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(256 * 1024));
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(bytes));
         }
         catch (SocketException)
         {
             // Linux emulation layers may lack this option. The socket works without it.
         }
+    }
+
+    /// <summary>Returns the memory of a socket's unread input and unacknowledged output (SO_MEMINFO); 0 if it is unknown.</summary>
+    public static long MeasureBuffers(int socket)
+    {
+        const int SocketLevel = 1, MemoryInfo = 55;
+        const int Received = 0, Prepaid = 4, Queued = 5, Fields = 6;
+        var fields = stackalloc int[Fields];
+        var length = Fields * sizeof(int);
+        if (GetOption(socket, SocketLevel, MemoryInfo, fields, &length) != 0)
+            return 0;
+
+        // The kernel charges whole pages. It takes back the rest of an empty socket's page without notice.
+        var used = (long)fields[Received] + fields[Queued];
+        return used == 0 ? 0 : used + Math.Max(0, fields[Prepaid]);
+    }
+
+    /// <summary>Returns true if a socket holds output that it has not sent yet (SIOCOUTQNSD).</summary>
+    public static bool HasUnsent(int socket)
+    {
+        const int NotSent = 0x894B;
+        var bytes = 0;
+
+        // A broken connection has dropped its output, but still reports it.
+        return ControlDevice(socket, NotSent, &bytes) == 0 && bytes > 0 && !IsClosed(socket);
     }
 
     /// <summary>Reads the available bytes.</summary>
@@ -124,6 +151,14 @@ internal static unsafe partial class NativeSocket
         }
     }
 
+    /// <summary>The first byte of TCP_INFO is the state of the connection.</summary>
+    private static bool IsClosed(int socket)
+    {
+        const int Info = 11, Closed = 7;
+        var (state, length) = ((byte)0, 1);
+        return GetOption(socket, (int)SocketOptionLevel.Tcp, Info, &state, &length) != 0 || state == Closed;
+    }
+
     private static SafeFileHandle WrapHandle(int descriptor, string call) =>
         descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failure(call);
 
@@ -134,6 +169,12 @@ internal static unsafe partial class NativeSocket
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     private static partial nint Send(int socket, byte* buffer, nint length, int flags);
+
+    [LibraryImport("libc", EntryPoint = "getsockopt")]
+    private static partial int GetOption(int socket, int level, int name, void* value, int* length);
+
+    [LibraryImport("libc", EntryPoint = "ioctl")]
+    private static partial int ControlDevice(int descriptor, nuint request, int* value);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     private static partial nint Write(SafeFileHandle descriptor, byte* buffer, nint length);

@@ -15,6 +15,12 @@ internal abstract class PolledConnection : IDisposable
     /// <summary>The socket's file descriptor.</summary>
     public abstract int Descriptor { get; }
 
+    /// <summary>The socket that carries the connection; null for one in memory.</summary>
+    public virtual PolledSocket? Socket => null;
+
+    /// <summary>The memory of output that was accepted, but that the socket has not taken yet. Readable from any thread.</summary>
+    public virtual int BufferedBytes => 0;
+
     /// <summary>Reads the available bytes.</summary>
     /// <returns>
     /// The number of bytes, 0 at the end of the stream, <see cref="NativeSocket.WouldBlock"/> or <see cref="NativeSocket.Broken"/>.
@@ -33,4 +39,7 @@ internal abstract class PolledConnection : IDisposable
 
     /// <summary>Closes the connection. Data that was already sent is still delivered.</summary>
     public abstract void Dispose();
+
+    /// <summary>Closes the connection, and drops the output that has not been delivered, so that its memory is free at once.</summary>
+    public virtual void Reset() => Dispose();
 }

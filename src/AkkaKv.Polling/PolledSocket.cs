@@ -31,6 +31,15 @@ internal sealed class PolledSocket : PolledConnection
     public override int Descriptor { get; }
 
     /// <inheritdoc/>
+    public override PolledSocket Socket => this;
+
+    /// <summary>True if the calls of <see cref="NativeSocket"/> apply to the <see cref="Descriptor"/>.</summary>
+    public bool IsNative => _isNative;
+
+    /// <inheritdoc cref="NativeSocket.LimitUnsent"/>
+    public void LimitUnsent(int bytes) => NativeSocket.LimitUnsent(_socket, bytes);
+
+    /// <inheritdoc/>
     public override int Receive(Span<byte> buffer) =>
         _isNative ? NativeSocket.Receive(Descriptor, buffer) : ResultOf(_socket.Receive(buffer, SocketFlags.None, out var error), error);
 
@@ -74,6 +83,13 @@ internal sealed class PolledSocket : PolledConnection
     {
         _member.Loop.Unregister(_member, _socket);
         _socket.Dispose();
+    }
+
+    /// <inheritdoc/>
+    public override void Reset()
+    {
+        _member.Loop.Unregister(_member, _socket);
+        _socket.Close(timeout: 0);
     }
 
     private static int ResultOf(int count, SocketError error) =>

@@ -71,6 +71,12 @@ internal sealed class TlsConnection : PolledConnection
     /// <inheritdoc/>
     public override int Descriptor => _socket.Descriptor;
 
+    /// <inheritdoc/>
+    public override PolledSocket Socket => _socket;
+
+    /// <inheritdoc/>
+    public override int BufferedBytes => _stream.BufferedBytes;
+
     /// <summary>Creates the server side of a TLS connection.</summary>
     /// <param name="member">The member to notify.</param>
     /// <param name="socket">The socket; the connection takes ownership.</param>
@@ -212,6 +218,20 @@ internal sealed class TlsConnection : PolledConnection
 
         _socket.SetInterest(NativeSocket.Out);
         _socketMember.Loop.ScheduleTimer(_socketMember, _socketMember.Loop.Now + LingerMilliseconds);
+    }
+
+    /// <inheritdoc/>
+    public override void Reset()
+    {
+        if (_isDisposed || _isStepRunning)
+        {
+            Dispose();
+            return;
+        }
+
+        _isDisposed = _isBroken = true;
+        _socket.Reset();
+        _tls.Dispose();
     }
 
     [SuppressMessage("Reliability", "CA2012", Justification = "Receive consumes the result once. A Task would allocate per request.")]

@@ -28,6 +28,9 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
     /// <summary>True if no written bytes are waiting to be sent.</summary>
     public bool IsFlushed => _unsent.IsEmpty;
 
+    /// <summary>The memory of the bytes that wait to be sent. Readable from any thread.</summary>
+    public int BufferedBytes => _unsent.Bytes;
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;

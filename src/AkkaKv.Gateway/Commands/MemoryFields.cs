@@ -47,6 +47,8 @@ internal static class MemoryFields
             ("mem_fragmentation_ratio", Ratio(resident, inHeap)),
             ("mem_fragmentation_bytes", Number(resident - inHeap)),
             ("mem_clients_normal", Number(gateway.ClientMemory.Bytes)),
+            ("mem_clients_sockets", Number(gateway.ClientMemory.Sockets.Bytes)),
+            ("mem_clients_sockets_allowance", Number(gateway.ClientMemory.Sockets.Allowance)),
             ("mem_allocator", "dotnet"),
             ("heap_limit", Number(gateway.Settings.Heap.HeapBytes)),
             .. HeapUsage.Of(gateway).SelectMany(static share => new[]

@@ -52,7 +52,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _onEnded = onEnded;
         Client = gateway.CreateClient(this, incoming.Remote, incoming.Local);
         Client.Memory.Begin(ObjectBytes + (gateway.Settings.Certificate is null ? 0 : TlsObjectBytes));
-        _socket = new ClientSocket(loop, incoming, Client.ConnectedAt);
+        _socket = new ClientSocket(loop, incoming, Client.Memory.Socket, Client.ConnectedAt);
         _processor = new CommandProcessor(gateway, Client, loop);
         _deadlines = new ConnectionDeadlines(gateway.Settings, gateway.Runtime, Client);
         _timer = new ConnectionTimer(this);
@@ -74,7 +74,10 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     public long BacklogBytes => _socket.BacklogMemoryBytes;
 
-    private bool AwaitsClient => _phase is ConnectionPhase.Receiving or ConnectionPhase.Sending;
+    private bool AwaitsClient => _phase is ConnectionPhase.Receiving or ConnectionPhase.Sending or ConnectionPhase.Lingering;
+
+    /// <summary>The kernel would keep the unsent output of a closed socket for minutes, where nothing counts or evicts it.</summary>
+    private bool MustStayOpen => !_processor.Waits.IsDraining && Client.Memory.Socket.HasUnsent;
 
     private ReceiveBuffer Input => _processor.Requests.Input;
 
@@ -101,6 +104,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         if (_deadlines.HasOutlastedSoftLimit(now))
             Client.DropForOutput();
         _processor.Call.GiveUpIfOverdue(now);
+        Client.Memory.Socket.Sweep();
         if (_timer.IsRecheckNear(now) || _sender.IsReadAheadSuspended)
             Signal(ClientSignals.Wake);
     }
@@ -146,7 +150,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                 break;
             case ConnectionPhase.Lingering:
                 if (_socket.Discard(Input) is 0 or NativeSocket.Broken)
-                    End(null);
+                    OnInputEnded();
                 break;
             case ConnectionPhase.Waiting when ready == NativeSocket.Out:
                 RunTimeSlice(); // The client reads the replies that were set aside.
@@ -199,7 +203,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     public override void OnTimer()
     {
         if (_phase == ConnectionPhase.Lingering && Loop.Now >= _closeAt)
-            End(null); // The client did not disconnect within the grace period.
+            EndUnlessUnsent(); // The client did not disconnect within the grace period.
         else if (_phase == ConnectionPhase.Sending)
             _sender.Watch();
         else if (_phase == ConnectionPhase.Waiting && _timer.IsDue)
@@ -357,6 +361,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         _phase = ConnectionPhase.Waiting;
         Client.Memory.OnAwaitingServer();
+        if (Client.Memory.IsWaiting)
+            Client.Memory.Socket.Measure(); // The rest of a long request waits in the socket.
         WatchWhileWaiting();
         _timer.BeginWait(_processor.Waits.Current.Until);
     }
@@ -390,7 +396,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         else if (outcome == ReceiveOutcome.Close)
             CloseGracefully();
         else if (outcome == ReceiveOutcome.End)
-            End(null);
+            OnInputEnded();
         return outcome == ReceiveOutcome.Received;
     }
 
@@ -482,9 +488,42 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _processor.Waits.ReleaseShared();
         _socket.ShutdownSend();
         _socket.Watch(NativeSocket.In);
-        _deadlines.Clear();
+        _deadlines.AwaitSend(Loop.Now);
+        Linger();
+    }
+
+    private void Linger()
+    {
         _closeAt = Deadline.After(Loop.Now, _lingerTimeout);
         Loop.ScheduleTimer(this, _closeAt);
+    }
+
+    /// <summary>A client that has only shut down its sending side still gets its replies.</summary>
+    private void OnInputEnded()
+    {
+        if (!MustStayOpen)
+        {
+            End(null);
+            return;
+        }
+
+        if (_phase != ConnectionPhase.Lingering)
+            CloseGracefully();
+        _socket.Watch(NativeSocket.Edge); // Hang-ups cannot be masked. Edge triggering reports them only once.
+    }
+
+    private void EndUnlessUnsent()
+    {
+        if (!MustStayOpen)
+        {
+            End(null);
+            return;
+        }
+
+        Input.Release();
+        _processor.ReleaseReplies();
+        _processor.Meter.Update();
+        Linger();
     }
 
     private void StopMessages()
@@ -501,6 +540,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             _isClosed = true;
             Client.Blocking.LeaveQueues();
             _socket.Open(this); // A connection that never began still owns its socket.
+            if (MustStayOpen || (Client.Memory.IsEvicted && Client.Memory.Socket.Bytes > 0))
+                _socket.DropOutput();
             _socket.Dispose();
         }
 

@@ -1,3 +1,4 @@
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
@@ -9,7 +10,7 @@ internal enum SendOutcome
 {
     Complete,
 
-    /// <summary>The socket's buffer or the loop's send budget is exhausted.</summary>
+    /// <summary>The socket's buffer, its part of the kernel's memory, or the loop's send budget is exhausted.</summary>
     Partial,
     Broken,
 }
@@ -18,7 +19,7 @@ internal enum SendOutcome
 /// Moves bytes between one client's TCP or TLS connection and its buffers. Used only on the loop's thread; any thread may read the
 /// properties.
 /// </summary>
-internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, long connectedAt) : IDisposable
+internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, SocketCharge charge, long connectedAt) : IDisposable
 {
     private readonly InputBacklog _backlog = new();
     private PolledConnection? _connection;
@@ -28,6 +29,7 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
 
     /// <summary>How much of the oldest output has been sent.</summary>
     private int _sendOffset;
+    private bool _dropsOutput;
 
     public long Descriptor => _connection?.Descriptor ?? -1;
 
@@ -50,7 +52,13 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     public long LastReceivedAt { get; private set; } = connectedAt;
 
     /// <summary>Registers the socket with the loop, unless that has been done.</summary>
-    public void Open(LoopMember member) => _connection ??= incoming.Connect(member);
+    public void Open(LoopMember member)
+    {
+        if (_connection is not null)
+            return;
+        _connection = incoming.Connect(member);
+        charge.Begin(_connection);
+    }
 
     public void Watch(int interest) => _connection!.SetInterest(interest);
 
@@ -64,14 +72,19 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     public int Receive(ReceiveBuffer input, bool isFrugal)
     {
         var free = input.GetSpan(isFrugal);
-        var received = _backlog.Bytes > 0 ? _backlog.Take(free) : Count(_connection!.Receive(free));
+        var received = _backlog.Bytes > 0 ? _backlog.Take(free) : ReceiveInto(free);
         if (received > 0)
             input.Advance(received);
         return received;
     }
 
     /// <summary>Adds input to the backlog. Returns as <see cref="PolledConnection.Receive"/> does.</summary>
-    public int ReadAhead() => Count(_backlog.Fill(_connection!));
+    public int ReadAhead()
+    {
+        var received = Count(_backlog.Fill(_connection!));
+        charge.OnTraffic(Math.Max(0, received));
+        return received;
+    }
 
     /// <summary>Drops input, using a buffer as scratch space. Returns as <see cref="PolledConnection.Receive"/> does.</summary>
     public int Discard(ReceiveBuffer input)
@@ -119,9 +132,16 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
         return output;
     }
 
+    /// <summary>Makes <see cref="Dispose"/> drop the output that the kernel holds.</summary>
+    public void DropOutput() => _dropsOutput = true;
+
     public void Dispose()
     {
-        _connection?.Dispose();
+        charge.End();
+        if (_dropsOutput)
+            _connection?.Reset();
+        else
+            _connection?.Dispose();
         _backlog.Dispose();
         _setAside?.Dispose();
     }
@@ -132,17 +152,27 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
         while (_sendOffset < output.Length)
         {
             var chunk = output.From(_sendOffset).Span;
-            var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(chunk[..Math.Min(chunk.Length, left)]);
+            var count = left <= 0 ? 0 : Math.Min(Math.Min(chunk.Length, left), charge.GetSendableBytes());
+            var sent = count == 0 ? NativeSocket.WouldBlock : _connection!.Send(chunk[..count]);
             if (sent is NativeSocket.WouldBlock or NativeSocket.Broken)
                 return sent == NativeSocket.Broken ? SendOutcome.Broken : SendOutcome.Partial;
             _sendOffset += sent;
             BytesSent += sent;
             loop.CountSent(sent);
+            charge.OnSent(sent);
             left -= sent;
         }
 
         _sendOffset = 0;
         return SendOutcome.Complete;
+    }
+
+    private int ReceiveInto(Span<byte> free)
+    {
+        var received = Count(_connection!.Receive(free));
+        if (received == free.Length)
+            charge.OnTraffic(received);
+        return received;
     }
 
     private int Count(int received)

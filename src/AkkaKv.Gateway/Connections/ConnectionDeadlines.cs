@@ -51,12 +51,6 @@ internal sealed class ConnectionDeadlines(GatewaySettings settings, RuntimeSetti
     /// <summary>Starts the wait for the client to read replies, or restarts it after the client has read or sent something.</summary>
     public void AwaitSend(long now) => Set(now, DeadlineIfUnauthenticated(client.Memory.LastProgressAt));
 
-    public void Clear()
-    {
-        Volatile.Write(ref _deadline, Deadline.Never);
-        Volatile.Write(ref _idleSince, Deadline.Never);
-    }
-
     private long DeadlineIfUnauthenticated(long began) =>
         client.User is null ? Deadline.After(began, settings.UnauthenticatedDeadline) : Deadline.Never;
 

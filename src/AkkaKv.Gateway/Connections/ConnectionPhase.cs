@@ -33,7 +33,7 @@ internal enum ConnectionPhase : byte
     /// <summary>Has yielded to other clients, and waits for its next time slice.</summary>
     Yielded,
 
-    /// <summary>Has shut down its side of the connection, and waits for the client to disconnect.</summary>
+    /// <summary>Has shut down its side of the connection, and waits for the client to disconnect, and to read what is unsent.</summary>
     Lingering,
 
     Ended,

@@ -37,11 +37,14 @@ internal sealed class ClientMemory
         _bytesMax = settings.ClientBytesMax;
         Evictor = new ClientEvictor(this, clients, settings.Time);
         Reservations = new ReservationQueue(this);
+        Sockets = new SocketMemory(this, SocketMemory.AllowanceBeside(_heap));
     }
 
     public ClientEvictor Evictor { get; }
 
     public ReservationQueue Reservations { get; }
+
+    public SocketMemory Sockets { get; }
 
     public long Bytes => BufferBytes + KeptBytes;
 

@@ -17,7 +17,9 @@ internal sealed class MemoryCharge(ClientMemory memory)
     private volatile bool _isIdle = true;
 
     /// <summary>The buffers and the kept memory, without the connection itself.</summary>
-    public long Bytes => BufferBytes + KeptBytes;
+    public long Bytes => BufferBytes + KeptBytes + Socket.ExcessBytes;
+
+    public SocketCharge Socket { get; } = new(memory.Sockets);
 
     public int ConnectionBytes { get; private set; }
 
@@ -139,7 +141,7 @@ internal sealed class MemoryCharge(ClientMemory memory)
 
     private void Update(long requestBytes, long outputBytes, long keptBytes)
     {
-        var before = Bytes;
+        var before = BufferBytes + KeptBytes;
         var keptChange = keptBytes - KeptBytes;
         _requestBytes = requestBytes;
         _outputBytes = outputBytes;
@@ -149,7 +151,7 @@ internal sealed class MemoryCharge(ClientMemory memory)
         memory.Keep(Math.Min(0, keptChange));
         CountBuffers();
         memory.Keep(Math.Max(0, keptChange));
-        if (Bytes > before)
+        if (BufferBytes + KeptBytes > before)
             memory.Evictor.EvictIfExceeded();
     }
 

@@ -158,10 +158,15 @@ internal sealed class ReservationQueue(ClientMemory memory)
     private FreeMemory Measure()
     {
         var bytes = memory.FreeBytes;
+
+        // The input of a waiting client stays in its socket until it has had its turn.
+        var socketBytes = memory.Sockets.ExcessBytes is > 0 and var excess
+            ? Math.Min(excess, _waiting.Sum(static waiting => waiting.Charge.Socket.Bytes))
+            : 0;
         return new FreeMemory(
             bytes,
             SharedBytes: Math.Max(0, (bytes - memory.BufferBytes + (_priority?.Charge.BufferBytes ?? 0)) / 2),
-            ObtainableBytes: Math.Max(0, memory.ReservableBytes - memory.KeptBytes - Volatile.Read(ref _waitingBytes)),
+            ObtainableBytes: Math.Max(0, memory.ReservableBytes - memory.KeptBytes - Volatile.Read(ref _waitingBytes) - socketBytes),
             memory.HasRoomForSmallWork);
     }
 

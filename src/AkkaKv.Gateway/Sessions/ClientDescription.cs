@@ -31,6 +31,7 @@ internal static class ClientDescription
         var transaction = client.Transaction;
         var subscriptions = client.Subscriptions;
         var free = Math.Max(0, status.InputCapacity - status.InputBytes);
+        var totalBytes = client.HeldBytes - client.Memory.Socket.ExcessBytes + client.Memory.Socket.Bytes;
         var events = ((status.Interest & NativeSocket.In) != 0 ? "r" : "") + ((status.Interest & NativeSocket.Out) != 0 ? "w" : "");
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -40,7 +41,7 @@ internal static class ClientDescription
             + $"ssub={subscriptions?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} "
             + $"watch={transaction?.Watched.Count ?? 0} qbuf={status.InputBytes} qbuf-free={free} argv-mem={status.ParserBytes} "
             + $"multi-mem={transaction?.Bytes ?? 0} rbs=0 rbp=0 obl={status.UnsentBytes} oll={client.Messages?.Count ?? 0} "
-            + $"omem={client.PendingOutputBytes} tot-mem={client.HeldBytes} events={events} "
+            + $"omem={client.PendingOutputBytes} tot-mem={totalBytes} events={events} "
             + $"cmd={client.LastCommand?.Name ?? "NULL"} user={client.User?.Name ?? User.DefaultName} "
             + $"redir={client.Tracker?.Redirect ?? -1} resp={(client.IsResp3 ? 3 : 2)} lib-name={client.LibraryName} "
             + $"lib-ver={client.LibraryVersion} tot-net-in={status.BytesReceived} tot-net-out={status.BytesSent} "

@@ -81,6 +81,11 @@ public static class OverTls
         protected override bool UsesTls => true;
     }
 
+    public sealed class SocketMemory : SocketMemoryTests
+    {
+        protected override bool UsesTls => true;
+    }
+
     public sealed class UnreadPipeline : UnreadPipelineTests
     {
         protected override bool UsesTls => true;

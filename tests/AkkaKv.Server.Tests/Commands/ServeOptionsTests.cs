@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
@@ -64,6 +65,19 @@ public sealed class ServeOptionsTests
 
         Assert.Equal((heapMiB, maxMiB), (limits.HeapBytes >> 20, options.MaxMemory >> 20));
         Assert.Equal(dividedMiB, new HeapTable(limits.HeapBytes, options.MaxMemory).HeapBytes >> 20);
+    }
+
+    [Theory]
+    [InlineData(512)]
+    [InlineData(1024)]
+    [InlineData(8192)]
+    public void Container_has_room_for_the_allowance_of_sockets(long containerMiB)
+    {
+        var heapBytes = ProcessLimits.HeapBytesIn(containerMiB << 20);
+
+        var allowance = SocketMemory.AllowanceBeside(new HeapTable(heapBytes, maxMemory: 0));
+
+        Assert.InRange(heapBytes + allowance, 0, (containerMiB - 64) << 20);
     }
 
     private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.SelectServer(
