@@ -14,8 +14,11 @@ internal sealed class HttpConnectionLimit(GatewayFigures gateway)
     /// <summary>The input that Kestrel buffers for a connection. It must hold the longest headers, which have 32 KiB.</summary>
     public const int InputBytesMax = 40 * 1024;
 
-    /// <summary>The memory of a connection: its objects, its input, and a response that its client does not read.</summary>
-    private const int ConnectionBytes = 128 * 1024;
+    /// <summary>The size of each of a socket's two buffers. Linux doubles it, and would otherwise let them grow to megabytes.</summary>
+    public const int SocketBufferBytes = 24 * 1024;
+
+    /// <summary>The memory of a connection: its objects, its input, a response that its client does not read, and its socket.</summary>
+    private const int ConnectionBytes = (128 * 1024) + (4 * SocketBufferBytes);
 
     /// <summary>The connections that are always allowed, also before the gateway has started.</summary>
     private const int ConnectionsMin = 16;

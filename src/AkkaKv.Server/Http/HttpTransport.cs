@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using AkkaKv.Polling;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -14,11 +15,24 @@ namespace AkkaKv.Server.Http;
 /// </summary>
 internal sealed class HttpTransport(ILoggerFactory loggers) : IConnectionListenerFactory
 {
-    private readonly SocketTransportFactory _sockets =
-        new(Options.Create(new SocketTransportOptions { MaxReadBufferSize = HttpConnectionLimit.InputBytesMax }), loggers);
+    private readonly SocketTransportFactory _sockets = new(
+        Options.Create(new SocketTransportOptions
+        {
+            MaxReadBufferSize = HttpConnectionLimit.InputBytesMax,
+            CreateBoundListenSocket = CreateSocket,
+        }),
+        loggers);
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(await _sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Connections inherit the sizes of their buffers from the listening socket.</summary>
+    private static Socket CreateSocket(EndPoint endpoint)
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        socket.SendBufferSize = socket.ReceiveBufferSize = HttpConnectionLimit.SocketBufferBytes;
+        return socket;
+    }
 
     private sealed class Listener(IConnectionListener inner) : IConnectionListener
     {

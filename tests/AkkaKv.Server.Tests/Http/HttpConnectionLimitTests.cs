@@ -1,6 +1,9 @@
+using System.Net;
 using AkkaKv.Gateway;
 using AkkaKv.Server.Http;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Server.Tests.Http;
 
@@ -19,6 +22,19 @@ public sealed class HttpConnectionLimitTests
         connections[20..].ForEach(connection => limit.ServeAsync(connection, static _ => new TaskCompletionSource().Task));
 
         Assert.Equal(connections[..4], connections.FindAll(static connection => connection.IsAborted));
+    }
+
+    [SkippableFact]
+    public async Task Socket_buffers_have_the_size_that_is_counted()
+    {
+        Prerequisite.RequireLinux("the sizes of socket buffers");
+        await using var listener = await new HttpTransport(NullLoggerFactory.Instance).BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        using var client = new RawClient((IPEndPoint)listener.EndPoint);
+
+        await using var connection = await listener.AcceptAsync();
+
+        var socket = connection!.Features.Get<IConnectionSocketFeature>()!.Socket;
+        Assert.Equal(4 * HttpConnectionLimit.SocketBufferBytes, socket.SendBufferSize + socket.ReceiveBufferSize);
     }
 
     private sealed class Connection : DefaultConnectionContext
