@@ -17,6 +17,9 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
     /// <summary>What the process cannot give back outside the heap: the runtime's data, the JIT's code and thread stacks.</summary>
     private const long ProcessBytes = 64L << 20;
 
+    /// <summary>A lower <c>memory.high</c> counts as this much, because the runtime refuses a limit that it has already exceeded.</summary>
+    private const long ContainerBytesMin = 32L << 20;
+
     public static ProcessLimits Current { get; } = Measure();
 
     /// <summary>
@@ -33,7 +36,7 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
 
     /// <summary>
     /// Returns the heap limit for a container. The runtime's 75% would leave too little beside the data, and most of the rest unused. A
-    /// 32nd stays for the collector's tables, the kernel's buffers and the page cache.
+    /// 32nd stays for the collector's tables, the allowance of sockets and the page cache.
     /// </summary>
     public static long HeapBytesIn(long containerBytes) =>
         Math.Max(containerBytes * 3 / 4, containerBytes - ProcessBytes - (containerBytes / 32));
@@ -62,16 +65,24 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
             log.LogWarning("The workstation GC is in use, whose pauses can outlast a lease. With one CPU, set DOTNET_PROCESSOR_COUNT=2");
     }
 
-    /// <summary>Reads the limits, and raises a heap limit that the runtime has derived from a container's.</summary>
+    /// <summary>Reads the limits, and derives the heap's from a container's, unless the operator has set it.</summary>
     private static ProcessLimits Measure()
     {
         var heap = HeapLimit();
-        if (heap == 0 || IsHeapLimitConfigured()) return new ProcessLimits(heap, ContainerBytes: 0, GCSettings.IsServerGC);
+        var container = IsHeapLimitConfigured() ? 0 : ContainerBytesOf(heap);
+        if (container == 0) return new ProcessLimits(heap, ContainerBytes: 0, GCSettings.IsServerGC);
 
-        var container = heap * 4 / 3;
         AppContext.SetData(HeapLimitKey, (ulong)HeapBytesIn(container));
         GC.RefreshMemoryLimit();
         return new ProcessLimits(HeapLimit(), container, GCSettings.IsServerGC);
+    }
+
+    /// <summary>Returns the lower of a cgroup's two limits, or 0. The runtime has given the heap 75% of <c>memory.max</c>.</summary>
+    private static long ContainerBytesOf(long heapBytes)
+    {
+        var max = heapBytes * 4 / 3;
+        var available = max > 0 ? max : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        return ControlGroup.ReadHighLimit() is { } high && high < available ? Math.Max(high, ContainerBytesMin) : max;
     }
 
     private static long HeapLimit() => GC.GetConfigurationVariables().GetValueOrDefault(HeapLimitKey) as long? ?? 0;
