@@ -47,6 +47,12 @@ internal static partial class SettingFormats
         return bytes;
     }
 
+    /// <summary>Returns the warning for a size without a unit that is too small to be meant in bytes; otherwise null.</summary>
+    public static string? DoubtBareSize(string text, long plausibleBytesMin) =>
+        decimal.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 0 && number < plausibleBytesMin
+            ? $"a number without a unit means bytes; add a unit such as {text}mb or {text}gb, or write {text}B if you mean that"
+            : null;
+
     /// <param name="text">A number and an optional unit.</param>
     /// <param name="doubt">The warning for a number without a unit; otherwise null.</param>
     public static TimeSpan? ParseDuration(string text, out string? doubt)

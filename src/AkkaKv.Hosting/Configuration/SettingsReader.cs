@@ -102,9 +102,9 @@ public static class SettingsReader
         Traces = ReadTraces(section.Section("traces")),
         NotifyKeyspaceEvents = ReadNotifiedEvents(section),
         ClientRequestDeadline = section.ReadDuration("client-request-deadline"),
-        ClientOutputBufferLimit = section.ReadString("client-output-buffer-limit"),
-        MaxKeySize = (int)section.ReadSize("max-key-size", int.MaxValue),
-        MaxValueSize = (int)section.ReadSize("max-value-size", int.MaxValue),
+        ClientOutputBufferLimit = ReadOutputLimits(section),
+        MaxKeySize = (int)section.ReadSize("max-key-size", int.MaxValue, plausibleMin: 128),
+        MaxValueSize = (int)section.ReadSize("max-value-size", int.MaxValue, plausibleMin: 4096),
         MaxMemory = section.ReadSize("max-memory"),
         MaxMemoryPolicy = (EvictionPolicy)section.ReadChoice("max-memory-policy", EvictionPolicies.Names),
         MaxCommandTime = section.ReadDuration("max-command-time"),
@@ -122,6 +122,16 @@ public static class SettingsReader
         Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) && uri is { Port: > 0, UserInfo: "", PathAndQuery: "/" }
             ? new DnsEndPoint(uri.DnsSafeHost, uri.Port)
             : throw section.Problem("join", $"invalid address '{address}' (example: \"10.0.0.1:6379\", in quotes)");
+
+    /// <summary>Each class of clients has four words, of which the second and the third are sizes.</summary>
+    private static string ReadOutputLimits(SettingsSection section)
+    {
+        const string key = "client-output-buffer-limit";
+        var limits = section.ReadString(key);
+        foreach (var size in limits.Split(' ').Where(static (_, index) => index % 4 is 1 or 2))
+            section.Warn(key, SettingFormats.DoubtBareSize(size, plausibleBytesMin: 4096));
+        return limits;
+    }
 
     private static TlsOptions ReadTls(SettingsSection section) => new()
     {

@@ -64,12 +64,13 @@ internal sealed record SettingsSection(string Path, HoconObject? User, HoconObje
         return (int)number;
     }
 
-    public long ReadSize(string key, long max = long.MaxValue)
+    /// <param name="plausibleMin">A smaller number without a unit gets a warning. Earlier releases accept it, so it is no error.</param>
+    public long ReadSize(string key, long max = long.MaxValue, long plausibleMin = 1 << 20)
     {
         // Earlier releases read a missing value as 0, so such a file must still start.
         var doubt = string.IsNullOrEmpty(FindText(key)) ? "has no value, which counts as 0" : null;
         var size = doubt is null ? Read(key, "size", "64KiB", text => SettingFormats.ParseSize(text, out doubt)) : 0;
-        Warn(key, doubt);
+        Warn(key, doubt ?? SettingFormats.DoubtBareSize(FindText(key)!.Trim(), plausibleMin));
         OptionsValidator.RequireInRange(size, 0, max, $"{Path}.{key}");
         return size;
     }
@@ -80,6 +81,12 @@ internal sealed record SettingsSection(string Path, HoconObject? User, HoconObje
         var duration = Read(key, "duration", "400ms", text => SettingFormats.ParseDuration(text, out doubt));
         Warn(key, doubt);
         return duration;
+    }
+
+    public void Warn(string key, string? doubt)
+    {
+        if (doubt is not null)
+            Origins.Warn($"{Path}.{key}", doubt);
     }
 
     public ConfigurationProblemException Problem(string key, string problem) =>
@@ -95,10 +102,4 @@ internal sealed record SettingsSection(string Path, HoconObject? User, HoconObje
     /// <summary>Returns the setting's text; null if its value is null, a list or a section.</summary>
     private string? FindText(string key) =>
         FromVariable(key) ?? (FromFile(key) ?? Defaults?.GetKey(key) ?? throw Problem(key, "required setting is missing")).GetString();
-
-    private void Warn(string key, string? doubt)
-    {
-        if (doubt is not null)
-            Origins.Warn($"{Path}.{key}", doubt);
-    }
 }

@@ -21,7 +21,7 @@ public sealed class ValueSpellingTests
     [InlineData("2 gigabytes", 2_000_000_000)]
     [InlineData("2 mebibytes", 2L << 20)]
     [InlineData("100 bytes", 100)]
-    [InlineData("\"4096\"", 4096)]
+    [InlineData("\"4194304\"", 4_194_304)]
     [InlineData("0G", 0)]
     public void Size_is_read_in_every_common_spelling(string text, long bytes) =>
         Assert.Equal(bytes, ParseWithoutWarning($"max-memory = {text}").MaxMemory);
@@ -70,6 +70,29 @@ public sealed class ValueSpellingTests
         Assert.Equal(bytes, options.MaxMemory);
         AssertWarning(options, "max-memory", cause);
     }
+
+    [Theory]
+    [InlineData("max-data = 20, tiering = on", "max-data", "20gb")]
+    [InlineData("max-memory = 4096", "max-memory", "4096mb")]
+    [InlineData("log-retention = 64", "log-retention", "64mb")]
+    [InlineData("max-key-size = 64", "max-key-size", "64B")]
+    [InlineData("max-value-size = 1024", "max-value-size", "1024mb")]
+    [InlineData("client-output-buffer-limit = \"normal 0 0 0 pubsub 32 8mb 60\"", "client-output-buffer-limit", "32mb")]
+    public void Implausible_size_without_a_unit_gets_a_warning(string setting, string key, string advice) =>
+        AssertWarning(Parse(setting), key, advice);
+
+    [Fact]
+    public void Plausible_or_explicit_number_of_bytes_gets_no_warning()
+    {
+        var options = ParseWithoutWarning("max-memory = 1073741824, max-data = 20B, tiering = on, log-retention = 0, max-key-size = 512");
+
+        Assert.Equal((1L << 30, 20L), (options.MaxMemory, options.MaxData));
+    }
+
+    [Fact]
+    public void Error_for_a_size_without_a_unit_says_that_it_means_bytes() => Assert.Contains(
+        "without a unit means bytes",
+        Assert.Throws<ConfigurationProblemException>(() => Parse("max-command-memory = 512")).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Duration_without_a_unit_means_milliseconds_with_a_warning()
