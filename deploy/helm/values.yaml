@@ -26,7 +26,7 @@ imagePullSecrets: []
 # tiering:
 #   # Keeps the keys and the busy values in memory, and the other values only on the volume.
 #   enabled: false
-#   # The limit for all data of a shard, in MiB or GiB, such as 20GiB. If empty, only the volume and the memory for keys limit it.
+#   # The limit for all data of a shard, such as 20Gi. If empty, only the volume and the memory for keys limit it.
 #   maxData: ""
 
 # Settings of the section akkakv (docs/reference/settings.md), such as `max-memory-policy: allkeys-lru`. A change restarts the pods in turn.

@@ -17,8 +17,12 @@ for value in settings.bootstrap=on env.AKKAKV_BOOTSTRAP=on auth.usersExistingSec
 done
 
 refused "requires tiering.enabled" "${template[@]}" --set tiering.maxData=20GiB
-render --set tiering.enabled=true,tiering.maxData=20GiB
-rendered 'tiering = on' 'max-data = "20GiB"'
+for size in 20GiB=20GiB 20Gi=20Gi 1.5Ti=1.5Ti 20G=20000000000 1.5e9=1500000000 5000000000=5000000000; do
+  render --set tiering.enabled=true,tiering.maxData=${size%=*}
+  rendered 'tiering = on' "max-data = \"${size#*=}\""
+done
+refused "maxData" "${template[@]}" --set tiering.enabled=true,tiering.maxData=20
+refused "size" "${template[@]}" --set storage.size=20
 
 alerts=$(grep -c 'alert:' "$root/deploy/alerts.yaml")
 render --set prometheusRule.enabled=true,podMonitor.enabled=true,podMonitor.labels.release=metrics,backup.target=s3://b/

@@ -137,6 +137,15 @@ valueFrom:
 {{ if .Values.tls.clients }}- --cacert=/etc/akkakv/tls/ca.crt{{ end }}
 {{- end }}
 
+{{/* Spells a Kubernetes quantity for the server, which has no exponents, and would read 20G in powers of 1024. */}}
+{{- define "akkakv.size" -}}
+{{- $text := toString . }}
+{{- $exponent := get (dict "k" "e3" "M" "e6" "G" "e9" "T" "e12" "P" "e15" "E" "e18") (regexFind ".$" $text) }}
+{{- if contains "i" $text }}{{ $text }}
+{{- else }}{{ regexReplaceAll "[kMGTPE]$" $text $exponent | float64 | printf "%.0f" }}
+{{- end }}
+{{- end }}
+
 {{/* The configuration of a shard's servers. The arguments are the root context and the shard. */}}
 {{- define "akkakv.configuration" -}}
 {{- $root := index . 0 }}{{ $shard := index . 1 -}}
@@ -152,7 +161,7 @@ akkakv {
   {{- if $root.Values.tiering.enabled }}
   tiering = on
   {{- with $root.Values.tiering.maxData }}
-  max-data = {{ quote . }}
+  max-data = {{ include "akkakv.size" . | quote }}
   {{- end }}
   {{- end }}
   tls.clients = {{ $root.Values.tls.clients }}
