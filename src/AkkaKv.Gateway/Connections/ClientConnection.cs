@@ -157,7 +157,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                 break;
             case ConnectionPhase.Waiting:
                 if ((ready & ~NativeSocket.In) != 0 || _socket.ReadAhead() is 0 or NativeSocket.Broken)
-                    End(null); // The blocked client has disconnected.
+                    OnInputEnded(); // The blocked client has disconnected.
                 else
                     WatchWhileWaiting();
                 break;

@@ -68,12 +68,14 @@ public class SocketMemoryTests : TransportTestBase
     }
 
     [SkippableTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Closing_client_stays_counted_until_it_has_read_its_replies(bool quits)
+    [InlineData("QUIT\r\n")]
+    [InlineData("BLPOP list 0\r\n")]
+    [InlineData("")]
+    public void Closing_client_stays_counted_until_it_has_read_its_replies(string next)
     {
         using var fixture = OpenSmall(clientBytes: 24 * MiB);
-        var (admin, client) = SendUnreadReply(fixture, quits ? "QUIT\r\n" : "");
+        var (admin, client) = SendUnreadReply(fixture, next);
+        var quits = next.StartsWith("QUIT", StringComparison.Ordinal);
         if (!quits)
             client.EndSending();
 
@@ -82,9 +84,11 @@ public class SocketMemoryTests : TransportTestBase
         var line = admin.Request("CLIENT", "LIST").Text.Split('\n').Single(line => line.Contains($"addr={client.Socket.LocalEndPoint} "));
         Assert.InRange(long.Parse(line.Split("tot-mem=")[1].Split(' ')[0], CultureInfo.InvariantCulture), 50_000, MiB);
 
+        admin.Run("RPUSH list x => 1");
         Assert.Equal(UnsentReplyBytes, client.Read().Bytes.Length);
         Assert.Equal(quits ? "+OK\r\n" : "", client.ReadToEnd());
         Await(fixture, () => fixture.Context.Clients.Count == 1 && fixture.Context.ClientMemory.Sockets.BufferBytes == 0);
+        admin.Run("LLEN list => 1");
     }
 
     [SkippableTheory]
@@ -125,6 +129,7 @@ public class SocketMemoryTests : TransportTestBase
     private static void Await(GatewayFixture fixture, Func<bool> condition) => Assert.True(SpinWait.SpinUntil(
         () =>
         {
+            Thread.Sleep(5);
             fixture.Sweep();
             return condition();
         },
