@@ -36,7 +36,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} has reached max-memory or max-data and rejects writes
-          description: Delete keys, raise the limit, or enable eviction with max-memory-policy.
+          description: Run `akkakv status`, which names the limit to raise and its server.
+      - alert: AkkaKvTimeAhead
+        expr: max by (job) (akkakv_clock_lead_seconds) > 5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The time of AkkaKv cluster {{ $labels.job }} is ahead of its servers' clocks
+          description: The clocks have been set back. See "Wrong clocks" in docs/troubleshoot.md.
       - alert: AkkaKvFrequentLeaderChanges
         expr: min by (job) (changes(akkakv_epoch_round[30m])) > 5 unless on (job) changes(akkakv_roster_version[30m]) > 0
         labels: { severity: warning }
@@ -164,7 +171,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: AkkaKv at {{ $labels.instance }} has a full disk
-          description: Delete keys, or add disk space. Writes fail when a majority of the disks is full.
+          description: Remove other programs' files, or add disk space. Writes fail when a majority of the disks is full.
       - alert: AkkaKvCertificateExpiring
         expr: 0 < akkakv_certificate_remaining_seconds < 20 * 86400
         labels: { severity: warning }

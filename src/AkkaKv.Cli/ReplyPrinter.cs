@@ -24,7 +24,7 @@ internal static class ReplyPrinter
     {
         "LOADING" => "Not executed. This server is starting or catching up; retry shortly, or use another server.",
         "TRYAGAIN" => "Not executed. It is safe to retry.",
-        "MISCONF" => "Not executed. Delete keys, or add disk space to the servers.",
+        "MISCONF" => "Not executed. The servers need disk space, and `akkakv status` says what to do.",
         "NOREPLICAS" => "Not executed. A majority of the servers must be running and able to reach each other.",
         "UNCERTAIN" => "Unknown whether the command was executed. Read the key before you retry.",
         "MOVED" => "Not executed. The key is on another shard, but a transaction and its watched keys must stay on one; end it first.",

@@ -84,6 +84,9 @@ internal abstract record ConsensusSettings
     /// <summary>The shares of this server's heap. The gateway has the same table.</summary>
     public HeapTable Heap { get; init; } = new();
 
+    /// <summary>A step forward of the wall clock counts after this time, so that one minute is enough to undo it (rule R14).</summary>
+    public TimeSpan ClockStepDelay { get; init; } = TimeSpan.FromSeconds(65);
+
     /// <summary>How long a client request may wait for the cluster before it fails.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

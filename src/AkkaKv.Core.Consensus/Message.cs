@@ -98,6 +98,9 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>Whether the leader gives a store its first feature level without waiting for all servers (rule R22).</summary>
         public bool SetsFirstLevel { get; init; }
+
+        /// <summary>How far cluster time is ahead of the wall clocks of a majority, in microseconds (rule R14); never negative.</summary>
+        public long ClockLead { get; init; }
     }
 
     /// <summary>Orders the replica to drop its lease and its anchors, and to reply with <see cref="Revoked"/> (rule R10).</summary>
@@ -223,6 +226,9 @@ internal abstract record Message(Epoch Epoch)
         /// level in <see cref="Levels"/> does not show that, because a restarted replica has it until it replays its log.
         /// </summary>
         public bool AwaitsFirstLevel { get; init; }
+
+        /// <summary>How far the replica's cluster time is ahead of <see cref="Clock"/>, in microseconds (rule R14).</summary>
+        public long ClockLead { get; init; }
     }
 
     /// <summary>

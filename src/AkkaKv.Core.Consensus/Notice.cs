@@ -75,11 +75,12 @@ internal abstract record Notice
     /// <summary>All servers support this feature level, and its commands are now accepted (rule R22).</summary>
     public sealed record LevelRaised(int Level) : Notice;
 
-    /// <summary>This server's wall clock differs from cluster time (rule R14).</summary>
+    /// <summary>This server's wall clock differs from those of the majority (rule R14).</summary>
     /// <param name="Ahead">How far it is ahead; negative if it is behind.</param>
-    public sealed record ClockSkewed(TimeSpan Ahead) : Notice;
+    /// <param name="IsRecentStep">True if it has just stepped forward, as the others may have too.</param>
+    public sealed record ClockSkewed(TimeSpan Ahead, bool IsRecentStep) : Notice;
 
-    /// <summary>This server's wall clock agrees with cluster time again.</summary>
+    /// <summary>This server's wall clock agrees with those of the majority again.</summary>
     public sealed record ClockRecovered : Notice;
 
     /// <summary>This server has learned of another roster. Unlike other notices, the host must act on this one.</summary>

@@ -115,6 +115,9 @@ internal abstract class ProtocolRules
     /// <summary>R14: entries carry cluster time, so that no single wall clock decides what expires.</summary>
     public virtual long TimestampOf(long time, long wall) => time;
 
+    /// <summary>R14: cluster time cannot go back, so it does not follow clocks that may be corrected in a moment.</summary>
+    public virtual TimeSpan DelayOfClockStep(TimeSpan configured) => configured;
+
     /// <summary>
     /// R14: a promise that arrives after the deadline of its takeover does not count. After a pause the leader gets its queued messages
     /// before its timers, and their clock readings are as old as the pause.

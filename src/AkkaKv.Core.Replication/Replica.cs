@@ -65,7 +65,8 @@ internal sealed class Replica : IReplicaView, IStateMachine
         _applier = new LogApplier(settings, rules, clock, _follower, _forwarder, Ready, recovered.State, recovered.Values);
         _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
         var admission = new RequestAdmission(settings, rules, clock, _follower.Log, _applier, _follower.Leader, _memory, _forwarder);
-        _clients = new ClientService(Ready, _follower, _applier, _forwarder, admission, new ReadQueue(settings, rules, nonce));
+        var clockLead = new ClockLeadGate(rules, _follower.Leader, _forwarder, Ready);
+        _clients = new ClientService(Ready, _follower, _applier, _forwarder, admission, new ReadQueue(settings, rules, nonce), clockLead);
         _removals = new RemovalProposer(rules, _follower.Time, _memory, _forwarder, Ready, nonce);
         _status = new StatusPublisher(settings, clock, _follower, _applier, _divergence, _memory, _clients, _replay);
         _forwarder.OnReplying = _status.OnReplying;

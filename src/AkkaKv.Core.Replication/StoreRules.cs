@@ -83,4 +83,7 @@ internal class StoreRules : ProtocolRules
 
     /// <summary>R22: only the first command of an entry is certain to be executed (R18), and nobody would repeat this one.</summary>
     public virtual bool BeginsEntryWithRaiseLevel => true;
+
+    /// <summary>R14: a request is forwarded only once the log says how far cluster time is ahead of the wall clocks.</summary>
+    public virtual bool LogsClockLead => true;
 }

@@ -91,6 +91,7 @@ internal sealed record Features
         AmortizesStringGrowth = true,
         LimitsIndexingByHeap = true,
         ChangesExpiryAlone = true,
+        CorrectsTime = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -261,6 +262,9 @@ internal sealed record Features
 
     /// <summary>A change of an expiry neither loads a value nor writes it again, see <see cref="State.ExpiryChange"/>.</summary>
     public bool ChangesExpiryAlone { get; private init; }
+
+    /// <summary>The state has a <see cref="State.StateParts.ClockLead"/>, and a recovery can set its time back (rule R14).</summary>
+    public bool CorrectsTime { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

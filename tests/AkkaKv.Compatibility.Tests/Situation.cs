@@ -41,7 +41,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("deferred move", 6, static state => state.Shard is { Deferred.IsEmpty: false }),
         new("successor of a lost shard", 6, static state => state.Shard is { IsSuspended: true, IndexOffset: > 0 }),
         new("time that scripts have read", 6, static state => state.Parts.ScriptClock.Last > 0),
-        new("time of the last backup", 6, static state => state.Parts.BackupTime.Last > 0),
+        new("time of the last backup", 6, static state => state.Parts.BackupTime.Value > 0),
         new("search index", 6, static state => state.FindTable(Core.Search.IndexTable.Table) is not null),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
         new("eviction that is behind", 7, static state => UseOf(state)?.Pressure == MemoryPressure.Evicting),

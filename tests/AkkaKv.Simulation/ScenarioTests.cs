@@ -92,6 +92,11 @@ public sealed class ScenarioTests
             (PrimaryScenarios.LeaderMovesAndPrimaryDies, CurrentPlan, "R33: after a change"),
         ["a paused leader replaces the primary"] =
             (PrimaryScenarios.AllServersPause, CurrentPlan, "R33: after a pause"),
+        ["a step of the clocks counts at once"] = (ClockScenarios.AllClocksJumpDuringAFailover, CurrentPlan, "I10"),
+        ["requests pass before the lead of the time is logged"] =
+            (ClockScenarios.AllClocksAreCorrected, CurrentPlan with { EntriesPerSnapshot = 3 }, "R14: an expiry"),
+        ["snapshots do not store the lead of the time"] =
+            (ClockScenarios.AllClocksAreCorrected, CurrentPlan with { EntriesPerSnapshot = 3 }, "I5"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -113,6 +118,12 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Clock_readings_from_before_a_pause_are_caught() => AssertCaught("promises count after the deadline");
+
+    [Theory]
+    [InlineData("a step of the clocks counts at once")]
+    [InlineData("requests pass before the lead of the time is logged")]
+    [InlineData("snapshots do not store the lead of the time")]
+    public void Wrong_handling_of_clocks_that_are_corrected_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
     public void Time_of_scripts_that_a_restart_forgets_is_caught() => AssertCaught("snapshots do not store the time of scripts");

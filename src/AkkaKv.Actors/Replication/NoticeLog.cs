@@ -1,4 +1,3 @@
-using System.Globalization;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -48,10 +47,10 @@ internal static class NoticeLog
                 log.Warning(
                     "A log write (fsync) is still outstanding after {0}. This server acknowledges no writes until it completes. "
                     + "Check the disk and the kernel log",
-                    FormatDuration(r.Duration));
+                    DurationText.Of(r.Duration));
                 break;
             case DiskReport.Completed r:
-                log.Warning("The outstanding log write (fsync) completed after {0}", FormatDuration(r.Duration));
+                log.Warning("The outstanding log write (fsync) completed after {0}", DurationText.Of(r.Duration));
                 break;
             case DiskReport.Slow r:
                 log.Warning(
@@ -151,11 +150,17 @@ internal static class NoticeLog
                     "Server {0} is delaying writes and loses its read lease for {1} s",
                     roster.IdOf(n.Replica), n.ReadmitAfter.TotalSeconds);
                 break;
+            case Notice.ClockSkewed { IsRecentStep: true } n:
+                log.Warning(
+                    "This machine's clock has jumped, and is {0} ahead of the cluster time. If that is a mistake, undo it now. The cluster "
+                    + "time follows once the clocks of a majority have stayed there for a minute, and keys then expire",
+                    DurationText.Of(n.Ahead));
+                break;
             case Notice.ClockSkewed n:
                 log.Warning(
-                    "This machine's clock is {0} {1} the cluster time. Key expiry follows the majority's clocks and is not "
-                    + "affected, but correct this clock",
-                    FormatDuration(n.Ahead.Duration()), n.Ahead > TimeSpan.Zero ? "ahead of" : "behind");
+                    "This machine's clock is {0} {1} the clocks of a majority of the servers, which key expiry follows. Correct the "
+                    + "clocks that are wrong",
+                    DurationText.Of(n.Ahead.Duration()), n.Ahead > TimeSpan.Zero ? "ahead of" : "behind");
                 break;
             case Notice.RosterChanged:
                 break; // Only a committed change is logged, by WriteRoster.
@@ -184,7 +189,7 @@ internal static class NoticeLog
         Notice.SnapshotOrdered n => $"Server {roster.IdOf(n.Replica)} needs a snapshot; server {roster.IdOf(n.Source)} sends it",
         Notice.LevelRaised n => $"Feature level {n.Level} is now active: all responding servers support it",
         StoreNotice.ChecksumsAgree => "A majority of the servers agrees on the data again",
-        Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
+        Notice.ClockRecovered => "This machine's clock agrees with those of the majority again",
         _ => notice.ToString(),
     };
 
@@ -203,12 +208,4 @@ internal static class NoticeLog
         RosterRole.ReadReplica => "read replicas",
         _ => "leaving",
     };
-
-    private static string FormatDuration(TimeSpan time)
-    {
-        var (value, unit) = time.TotalHours >= 2 ? (time.TotalHours, "hours")
-            : time.TotalMinutes >= 2 ? (time.TotalMinutes, "minutes")
-            : (time.TotalSeconds, "seconds");
-        return string.Create(CultureInfo.InvariantCulture, $"{value:F1} {unit}");
-    }
 }

@@ -5,8 +5,9 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Encodes heartbeats and their acknowledgements. Each has four extensions, which older builds skip and do not send: the memory limit and
-/// the checksums (rules R27, R25), the health of the replicas (rule R29), the primary (rule R33), and the first feature level (rule R22).
+/// Encodes heartbeats and their acknowledgements. Each has five extensions, which older builds skip and do not send: the memory limit and
+/// the checksums (rules R27, R25), the health of the replicas (rule R29), the primary (rule R33), the first feature level (rule R22), and
+/// the lead of cluster time (rule R14).
 /// </summary>
 internal static class HeartbeatCodec
 {
@@ -25,7 +26,7 @@ internal static class HeartbeatCodec
             .Byte(m.HasQuorum switch { null => 0, false => 1, true => 2 });
         foreach (var peer in m.Peers)
             writer.Byte((byte)peer.Condition).Int64(peer.AckTime.Ticks).Int64(peer.DiskWait.Ticks);
-        return WritePrimary(writer, m.Primary).Bool(m.SetsFirstLevel);
+        return WritePrimary(writer, m.Primary).Bool(m.SetsFirstLevel).Int64(m.ClockLead);
     }
 
     public static WireWriter Write(WireWriter writer, Message.HeartbeatAcknowledged m)
@@ -33,7 +34,7 @@ internal static class HeartbeatCodec
         writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
             .Int32(m.Levels.Known).Int32(m.Levels.Agreed).Int64(m.CommandMemoryBytesMax);
         ChecksumCodec.Write(writer, m.Checksum).Int64(m.Health.DiskWait.Ticks).Int32((int)m.Health.Contacts.Bits);
-        return WritePrimary(writer, m.Primary).Bool(m.IsDraining).Bool(m.AwaitsFirstLevel);
+        return WritePrimary(writer, m.Primary).Bool(m.IsDraining).Bool(m.AwaitsFirstLevel).Int64(m.ClockLead);
     }
 
     public static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -63,6 +64,7 @@ internal static class HeartbeatCodec
             IsStandby = isStandby,
             Primary = ReadPrimary(ref reader),
             SetsFirstLevel = !reader.IsAtEnd && reader.Bool(),
+            ClockLead = reader.IsAtEnd ? 0 : reader.Int64(),
         };
     }
 
@@ -78,7 +80,8 @@ internal static class HeartbeatCodec
             Health = reader.IsAtEnd ? default : new ReplicaHealth(reader.Duration(), new ReplicaSet((uint)reader.Int32())),
         };
         acknowledged = reader.IsAtEnd ? acknowledged : acknowledged with { Primary = ReadPrimary(ref reader), IsDraining = reader.Bool() };
-        return reader.IsAtEnd ? acknowledged : acknowledged with { AwaitsFirstLevel = reader.Bool() };
+        acknowledged = reader.IsAtEnd ? acknowledged : acknowledged with { AwaitsFirstLevel = reader.Bool() };
+        return reader.IsAtEnd ? acknowledged : acknowledged with { ClockLead = reader.Int64() };
     }
 
     private static WireWriter WritePrimary(WireWriter writer, PrimaryChoice? primary) =>

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Raises one notice when this server's wall clock deviates from cluster time, and one when it recovers (rule R14). The protocol tolerates
-/// the deviation, but other programs on the machine may not.
+/// Raises one notice when this server's wall clock deviates from those of the majority, and one when it recovers (rule R14). The protocol
+/// tolerates the deviation, but other programs on the machine may not.
 /// </summary>
 internal sealed class ClockSkewMonitor
 {
@@ -18,9 +18,11 @@ internal sealed class ClockSkewMonitor
     private bool _isSkewed;
 
     /// <summary>Compares the clocks after a heartbeat has updated cluster time.</summary>
-    public void Check(ClusterClock time, Instant now, List<Notice> notices)
+    /// <param name="voteAhead">How far this server's vote is ahead of the majority's.</param>
+    /// <param name="ignoredStep">See <see cref="WallClockFilter.IgnoredStep"/>.</param>
+    public void Check(TimeSpan voteAhead, long ignoredStep, Instant now, List<Notice> notices)
     {
-        var ahead = TimeSpan.FromMicroseconds(time.Wall - time.Now);
+        var ahead = voteAhead + TimeSpan.FromMicroseconds(ignoredStep);
         if (ahead.Duration() > (_isSkewed ? RecoveredBelow : SkewedAbove) == _isSkewed)
         {
             _changedAt = null;
@@ -30,6 +32,6 @@ internal sealed class ClockSkewMonitor
         _changedAt ??= now;
         if (now < _changedAt + GracePeriod) return;
         _isSkewed = !_isSkewed;
-        notices.Add(_isSkewed ? new Notice.ClockSkewed(ahead) : new Notice.ClockRecovered());
+        notices.Add(_isSkewed ? new Notice.ClockSkewed(ahead, IsRecentStep: ignoredStep > 0) : new Notice.ClockRecovered());
     }
 }

@@ -15,10 +15,10 @@ internal sealed class ClusterClock(IClock clock)
     /// <summary>
     /// Smaller differences, and all corrections backwards, are slewed by at most the elapsed time divided by this number.
     /// </summary>
-    private const int SlewDivisor = 100;
+    public const int SlewDivisor = 100;
 
     /// <summary>Two clocks may drift apart by the elapsed time divided by this number.</summary>
-    private const int DriftDivisor = 5;
+    public const int DriftDivisor = 5;
 
     /// <summary>The most that one heartbeat sets the time back. The heartbeat may only have been delayed.</summary>
     private const long BackwardStepMax = 100_000;
@@ -36,16 +36,14 @@ internal sealed class ClusterClock(IClock clock)
     private Instant _notAheadAt;
 
     /// <summary>Cluster time, or this server's wall clock until cluster time is known.</summary>
-    public long Now => Volatile.Read(ref _offset) is var ahead && ahead != Unknown ? ahead + Local(clock.Now) : Wall;
+    public long Now =>
+        Volatile.Read(ref _offset) is var ahead && ahead != Unknown ? ahead + Local(clock.Now) : clock.UnixMilliseconds * 1000;
 
     /// <summary>Cluster time in milliseconds, the unit of entry timestamps.</summary>
     public long NowMilliseconds => Now / 1000;
 
-    /// <summary>This server's wall clock.</summary>
-    public long Wall => clock.UnixMilliseconds * 1000;
-
-    /// <summary>The reading that a promise carries to a new leader.</summary>
-    public ClockReading Reading => new(_offset == Unknown ? 0 : Now, Wall);
+    /// <summary>Returns cluster time beside a reading of the wall clock.</summary>
+    public ClockReading ReadWith(long wall) => new(_offset == Unknown ? 0 : Now, wall);
 
     /// <summary>
     /// Returns the time at which a new leader starts. If any replica knows cluster time, the latest reading wins: a reading may be late,
@@ -118,7 +116,7 @@ internal sealed class ClusterClock(IClock clock)
     }
 
     /// <summary>Of two medians, the smaller correction is used, so that half of the voters cannot move the time.</summary>
-    private static long Median(Span<long> votes)
+    public static long Median(Span<long> votes)
     {
         votes.Sort();
         return Math.Clamp(0, votes[(votes.Length - 1) / 2], votes[votes.Length / 2]);
@@ -131,7 +129,7 @@ internal sealed class ClusterClock(IClock clock)
 
 /// <summary>A reading of a server's clocks, in Unix microseconds (rule R14).</summary>
 /// <param name="Cluster">Cluster time; 0 if the server has not learned it since it started.</param>
-/// <param name="Wall">The wall clock.</param>
+/// <param name="Wall">The wall clock, see <see cref="WallClockFilter"/>.</param>
 internal readonly record struct ClockReading(long Cluster, long Wall)
 {
     /// <summary>Returns the reading after <paramref name="time"/> has passed.</summary>

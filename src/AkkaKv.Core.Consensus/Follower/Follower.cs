@@ -17,6 +17,7 @@ internal sealed class Follower
     private readonly long _incarnation;
     private readonly FollowerLog _matching;
     private readonly FetchResponder _fetches;
+    private readonly WallClockFilter _wall;
     private readonly ClockSkewMonitor _clockSkew = new();
     private FollowerChanges _changes;
 
@@ -32,6 +33,7 @@ internal sealed class Follower
         _ready = ready;
         _incarnation = recovered.Incarnation;
         Time = new ClusterClock(clock);
+        _wall = new WallClockFilter(clock, rules.DelayOfClockStep(settings.ClockStepDelay));
         Log = new ReplicaLog(recovered.Snapshot);
         Entries = new LogReloader(settings, ready, Log);
         Tracer = new EntryTracer(settings.Times, clock);
@@ -195,7 +197,6 @@ internal sealed class Follower
         if (!Leases.Observe(heartbeat.Sequence, now)) return false;
 
         Time.Follow(heartbeat.Time);
-        _clockSkew.Check(Time, now, _ready.Notices);
         Leader.OnHeartbeat(heartbeat, now);
         Watch.OnHeartbeat(heartbeat);
         return true;
@@ -206,9 +207,13 @@ internal sealed class Follower
     {
         if (_settings.Reads == ReadMode.Lease && report.AcceptsLease) Leases.Accept(heartbeat.Grant, now);
         var isDiskFull = Disk.Room <= DiskRoom.Short;
+        var wall = _wall.Read();
+        var lead = Time.Now - wall;
+        _clockSkew.Check(Leader.ClockLead!.Value - TimeSpan.FromMicroseconds(lead), _wall.IgnoredStep, now, _ready.Notices);
         ToLeader(new Message.HeartbeatAcknowledged(
-            heartbeat.Epoch, heartbeat.Sequence, _matching.Verified, _matching.Received, _incarnation, isDiskFull, Time.Wall, _state.Levels)
+            heartbeat.Epoch, heartbeat.Sequence, _matching.Verified, _matching.Received, _incarnation, isDiskFull, wall, _state.Levels)
         {
+            ClockLead = lead,
             Checksum = report.Checksum,
             CommandMemoryBytesMax = report.CommandMemoryBytesMax,
             Health = new ReplicaHealth(Disk.Wait, Contacts.Recent),
@@ -338,7 +343,8 @@ internal sealed class Follower
         var sinceAck = _rules.SinceAck(_clock.Now, Leader.LastAck);
         var timestamp = Math.Max(Log.LastTimestamp, _state.Timestamp);
         var (epoch, registry) = (Acceptor.Promised, _matching.NewestRegistry());
-        ToLeader(new Message.Promised(epoch, Acceptor.Storage, Log.Last, timestamp, sinceAck, registry, Time.Reading, _state.Levels));
+        var clocks = Time.ReadWith(_wall.Read());
+        ToLeader(new Message.Promised(epoch, Acceptor.Storage, Log.Last, timestamp, sinceAck, registry, clocks, _state.Levels));
     }
 
     /// <summary>R29: a replica with a stalled disk abstains, because a takeover could not use its promise.</summary>

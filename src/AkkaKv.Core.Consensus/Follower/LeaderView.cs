@@ -5,6 +5,9 @@ namespace AkkaKv.Core.Replication;
 /// <summary>A replica's view of the leader of its promised epoch, built from that leader's messages.</summary>
 internal sealed class LeaderView(ConsensusSettings settings, ProtocolRules rules, IClock clock, Acceptor acceptor)
 {
+    /// <summary>Over 200 years. A hundred times as much, which the return takes, still fits into a <see cref="TimeSpan"/>.</summary>
+    private const long ClockLeadMicrosecondsMax = 7_000_000_000_000_000;
+
     private Epoch _contactEpoch;
     private Instant _contactAt;
 
@@ -36,6 +39,9 @@ internal sealed class LeaderView(ConsensusSettings settings, ProtocolRules rules
 
     /// <summary>Whether the leader runs on another server than the cluster singleton (R29).</summary>
     public bool IsStandby { get; private set; }
+
+    /// <summary>The <see cref="Message.Heartbeat.ClockLead"/> of the last heartbeat of any epoch; null before the first.</summary>
+    public TimeSpan? ClockLead { get; private set; }
 
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
@@ -88,6 +94,7 @@ internal sealed class LeaderView(ConsensusSettings settings, ProtocolRules rules
     {
         LastAck = now;
         AreDisksFull = heartbeat.DiskFull;
+        ClockLead = TimeSpan.FromMicroseconds(Math.Clamp(heartbeat.ClockLead, 0, ClockLeadMicrosecondsMax));
         Peers = heartbeat.Peers;
         SlowestMatch = LogIndex.End;
         foreach (var peer in Peers) SlowestMatch = LogIndex.Min(SlowestMatch, peer.Match);

@@ -76,7 +76,7 @@ internal sealed class LeaderTerm
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
         _primary = new PrimarySelector(settings, rules, ready, clock.Now);
         _planner = new RosterPlanner(settings, rules, ready, _term, _replicas, _health);
-        _clockVotes = new ClockVotes(_time, _replicas);
+        _clockVotes = new ClockVotes(_time, _replicas, takeover);
     }
 
     /// <summary>Whether the cluster singleton runs elsewhere, or nowhere (R30).</summary>
@@ -254,7 +254,7 @@ internal sealed class LeaderTerm
         progress.AckedAt = now;
         progress.RoundTrip.OnAcknowledged(acknowledged.Sequence, now);
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
-        _clockVotes.OnVote(from, acknowledged.Clock);
+        _clockVotes.OnVote(from, acknowledged);
         progress.Level = acknowledged.Levels.Known;
         progress.AwaitsFirstLevel = acknowledged.AwaitsFirstLevel;
         _store.OnHeartbeatAcknowledged(from, acknowledged);
@@ -358,6 +358,7 @@ internal sealed class LeaderTerm
                 _term.Epoch, _sequence, _term.Commit, grant, _cluster, configuration, full, _time.Now, peers)
             {
                 Checksums = checksums,
+                ClockLead = _clockVotes.Lead,
                 CommandMemoryBytesMax = _store.CommandMemoryBytesMax,
                 HasQuorum = hasQuorum,
                 IsStalled = isStalled,

@@ -32,6 +32,9 @@ internal sealed class Takeover(ConsensusSettings settings, ProtocolRules rules, 
     /// <summary>Cluster time when the takeover completed, in Unix microseconds (R14).</summary>
     public long Time { get; private set; }
 
+    /// <summary>For each ordinal, how far <see cref="Time"/> is ahead of the server's wall clock; 0 without a promise.</summary>
+    public long[] ClockLeads { get; } = new long[Limits.ReplicasMax];
+
     /// <summary>A lower bound for the cluster's feature level (R22).</summary>
     public int Level => _promises.Max(static promise => promise?.Levels.Agreed ?? 1);
 
@@ -137,9 +140,13 @@ internal sealed class Takeover(ConsensusSettings settings, ProtocolRules rules, 
     private bool FindTime(ReplicaSet voters, Instant now)
     {
         var readings = new List<ClockReading>();
-        foreach (var voter in _promised & voters) readings.Add(_promises[voter.Ordinal]!.Clocks.After(now - _receivedAt[voter.Ordinal]));
+        foreach (var voter in _promised & voters) readings.Add(ReadingOf(voter));
         Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), voters.Count, Best.LastTimestamp, out var isCertain);
+        foreach (var voter in _promised & voters)
+            ClockLeads[voter.Ordinal] = (ReadingOf(voter).Cluster is > 0 and var known ? known : Time) - ReadingOf(voter).Wall;
         return isCertain;
+
+        ClockReading ReadingOf(ReplicaId voter) => _promises[voter.Ordinal]!.Clocks.After(now - _receivedAt[voter.Ordinal]);
     }
 
     private void FindBest()

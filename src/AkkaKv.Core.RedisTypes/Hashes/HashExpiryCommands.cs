@@ -38,7 +38,7 @@ internal abstract class FieldExpireOperation(int code, string syntax, string sum
         var options = FieldOptions.OfExpire(x.Arguments);
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var time = isSeconds ? x.Integer(2) * 1000 : x.Integer(2);
-        var expireAt = (isAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x.Now);
+        var expireAt = (isAbsolute ? Expiry.At(time) : Expiry.After(time)).ResolveForField(x);
         var named = options.FieldsIn(x.Arguments);
         if (!x.TryAdmitEdit(target, named.Count, HashValue.TreesMax)) return;
         var firsts = FieldList.FirstOccurrences(named);

@@ -45,7 +45,7 @@ internal sealed class HGetEx() : Operation(
         var options = FieldOptions.OfGet(x.Arguments);
         var expiry = options.Expiry;
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
-        var expireAt = expiry.Kind is ExpiryKind.None or ExpiryKind.Keep ? Item.NoExpiry : expiry.Resolve(x.Now);
+        var expireAt = expiry.Kind is ExpiryKind.None or ExpiryKind.Keep ? Item.NoExpiry : expiry.ResolveForField(x);
         var fields = options.FieldsIn(x.Arguments);
         if (!x.TryAdmitEdit(target, fields.Count, HashValue.TreesMax)) return;
         var firsts = FieldList.FirstOccurrences(fields);
@@ -88,7 +88,7 @@ internal sealed class HSetEx() : Operation(
 
         hash = hash.Put(fields, x.Features.OrdersSmallCollections);
         if (options.Expiry.Kind != ExpiryKind.Keep)
-            hash = hash.Expire(fields, step: 2, options.Expiry.Kind == ExpiryKind.None ? Item.NoExpiry : options.Expiry.Resolve(x.Now));
+            hash = hash.Expire(fields, step: 2, options.Expiry.Kind == ExpiryKind.None ? Item.NoExpiry : options.Expiry.ResolveForField(x));
         x.Write(target, hash, fields.Count / 2);
         x.Event = "hexpire";
         if (options.Expiry.Kind is not (ExpiryKind.None or ExpiryKind.Keep)) x.Events?.Raise(x[1], ItemType.Hash);

@@ -41,7 +41,7 @@ internal sealed class Restore() : Operation(
         }
 
         var time = x.Integer(2);
-        var expireAt = time == 0 ? Item.NoExpiry : (options.IsAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x.Now);
+        var expireAt = time == 0 ? Item.NoExpiry : (options.IsAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x);
         if (DumpFormat.Restore(ref x, target, x[3], expireAt) is { } error) x.Reply.Error(error);
         else if (!x.Budget.IsRefused) x.Reply.Ok();
     }

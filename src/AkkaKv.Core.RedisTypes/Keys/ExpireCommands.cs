@@ -34,7 +34,7 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
         ExpiryConditions.Read(x.Arguments, 3, x.Count, out var conditions);
         var time = x.Integer(2);
         var milliseconds = isSeconds ? time * 1000 : time;
-        var expireAt = (isAbsolute ? Expiry.At(milliseconds) : Expiry.After(milliseconds)).Resolve(x.Now);
+        var expireAt = (isAbsolute ? Expiry.At(milliseconds) : Expiry.After(milliseconds)).Resolve(x);
         var target = x.LookupForWrite(x[1], ItemAccess.View);
         var holds = target.Item is not null && conditions.Hold(target.Item.ExpireAt, expireAt);
         if (holds) x.Write(target, target.Item!, expireAt);

@@ -47,7 +47,7 @@ internal sealed class GetEx() : Operation(
         if (x.Budget.IsRefused) return;
         if (target.Item is not { } item) return;
         ReadExpiry(x.Arguments, out var expiry);
-        var expireAt = expiry.For(item, x.Now);
+        var expireAt = expiry.For(item, x);
         if (expireAt != item.ExpireAt) x.Write(target, item, expireAt);
     }
 

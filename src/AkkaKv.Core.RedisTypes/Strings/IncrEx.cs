@@ -35,7 +35,7 @@ internal sealed class IncrEx() : Operation(
         {
             var keepsExpiry = options.IsExpiryOnlyIfNone && target.Item is { ExpireAt: not Item.NoExpiry };
             if (options.IsFloat) x.Event = "incrbyfloat";
-            x.Write(target, DecimalText.Format(result).AsSpan(), (keepsExpiry ? Expiry.Keep : options.Expiry).For(target.Item, x.Now));
+            x.Write(target, DecimalText.Format(result).AsSpan(), (keepsExpiry ? Expiry.Keep : options.Expiry).For(target.Item, x));
         }
 
         x.Reply.Array(2);

@@ -99,7 +99,7 @@ file static class KeyValuePairs
         for (var i = start; i < end; i += 2)
         {
             var target = x.LookupForWrite(x[i]);
-            x.Write(target, x[i + 1], expiry.For(target.Item, x.Now));
+            x.Write(target, x[i + 1], expiry.For(target.Item, x));
         }
     }
 }

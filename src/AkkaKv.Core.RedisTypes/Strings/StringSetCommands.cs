@@ -42,7 +42,7 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
         if (options.ReturnsOld) x.Value(target.Item);
         if (x.Budget.IsRefused) return;
         var holds = options.ConditionHolds(ref x, target.Item);
-        if (holds) x.Write(target, x[2], options.Expiry.For(target.Item, x.Now));
+        if (holds) x.Write(target, x[2], options.Expiry.For(target.Item, x));
         if (options.ReturnsOld) return;
         if (holds) x.Reply.Ok();
         else x.Reply.Null();
@@ -82,7 +82,7 @@ internal abstract class SetWithExpiryOperation(int code, string syntax, bool isS
     internal sealed override void Run(ref Execution x)
     {
         ExpiryOption.Read(x[2], isSeconds, isAbsolute: false, Name, out var expiry);
-        x.Write(x.LookupForWrite(x[1]), x[3], expiry.Resolve(x.Now));
+        x.Write(x.LookupForWrite(x[1]), x[3], expiry.Resolve(x));
         x.Reply.Ok();
     }
 }

@@ -4,7 +4,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>Holds the writes and reads of this server's clients from their submission to their reply.</summary>
 internal sealed class ClientService(
-    Ready ready, Follower follower, LogApplier applier, RequestForwarder forwarder, RequestAdmission admission, ReadQueue reads)
+    Ready ready, Follower follower, LogApplier applier, RequestForwarder forwarder, RequestAdmission admission, ReadQueue reads,
+    ClockLeadGate clockLead)
 {
     /// <inheritdoc cref="RequestAdmission"/>
     public RequestAdmission Admission => admission;
@@ -69,8 +70,9 @@ internal sealed class ClientService(
     public void Send(Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
-        if (MayForward) forwarder.Send(follower.Acceptor.Promised, ready, serviceTime);
-        if (MayRequestReads) reads.SendRequests(follower.Acceptor.Promised, ready, serviceTime);
+        var epoch = follower.Acceptor.Promised;
+        if (MayForward && clockLead.TryPass(State, epoch, now)) forwarder.Send(epoch, ready, serviceTime);
+        if (MayRequestReads) reads.SendRequests(epoch, ready, serviceTime);
         forwarder.Expire(IsMajorityReachable, serviceTime);
         reads.Expire(Leader.IsServing ? ReplyStatus.Loading : RefusalWithoutLeader, serviceTime);
     }

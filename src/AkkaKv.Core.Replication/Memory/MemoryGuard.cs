@@ -69,6 +69,23 @@ internal sealed class MemoryGuard(ReplicationSettings settings, StoreRules rules
         return new(servers.MaxBeside(collectionBytes + state.Derived.MemoryBytes), settings.EvictionPolicy);
     }
 
+    /// <summary>Returns the limit that the operator must raise to let the data grow.</summary>
+    public MemoryBound BoundAt(KeyValueState state, Instant now)
+    {
+        var wanted = WantedAt(state, now);
+        var (all, use) = (wanted.Servers, new MemoryUse(state, wanted));
+        if (all == ServerLimits.None && state.Settings.Override(default).Max == 0) return MemoryBound.None;
+        if (use.IsTiered && use.Data.Excess >= use.AlwaysResident.Excess)
+            return _own.DataMax > all.DataMax ? MemoryBound.OtherServer : MemoryBound.MaxData;
+
+        var lowest = MemoryFigures.SmallerMax(all.Max, all.Heap.DataBytes);
+        var own = MemoryFigures.SmallerMax(_own.Max, _own.Heap.DataBytes);
+        return state.Settings.Override(new MemoryLimit(lowest, default)).Max < lowest ? MemoryBound.ConfigSet
+            : own > lowest ? MemoryBound.OtherServer
+            : own == _own.Max && _own.WeightedMax == 0 ? MemoryBound.MaxMemory
+            : MemoryBound.Heap;
+    }
+
     /// <summary>Returns the use of memory by the limits that apply to the next command.</summary>
     public MemoryUse UseAt(KeyValueState state, Instant now) => new(state, state.MemoryLimits ?? EstimateAt(state, now));
 

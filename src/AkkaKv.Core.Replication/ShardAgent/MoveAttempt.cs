@@ -40,6 +40,15 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     {
         yield return Call(_source, Request<ShardExport>(target, slots));
         _number = _result;
+
+        // The target would serve the slots only once its time has passed the last fencing token (rule S5).
+        var scripts = context.Inputs.State.Parts.ScriptClock;
+        if (scripts.IsSetBack && (scripts.Last / 1000) - context.Inputs.ClusterTime is > 0 and var ahead)
+        {
+            var wait = DurationText.Of(TimeSpan.FromMilliseconds(ahead));
+            yield return [Fail($"the time of shard {_source} was reset, and reaches its fencing tokens only in {wait}")];
+        }
+
         var before = context.Inputs.ClusterTime;
         yield return Call(target, Request<ShardImport>(_source, _number, slots));
         var skew = Math.Max(before - _result, _result - context.Inputs.ClusterTime);

@@ -121,6 +121,9 @@ public sealed record ReplicaStatus
     /// <summary>The limit and policy of the configuration files, without what CONFIG SET has changed.</summary>
     internal MemoryLimit ConfiguredMemoryLimit { get; init; }
 
+    /// <inheritdoc cref="Replication.MemoryBound"/>
+    internal MemoryBound MemoryBound { get; init; }
+
     /// <summary>The leader's last report on every member, sorted by ordinal; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 
@@ -155,4 +158,7 @@ public sealed record ReplicaStatus
 
     /// <summary>Why the server will not serve until an operator acts, and what to run; null if it needs no operator (rule R15).</summary>
     internal string? OperatorReason { get; init; }
+
+    /// <summary>How far cluster time is ahead of the wall clocks of a majority (rule R14).</summary>
+    internal TimeSpan ClockLead { get; init; }
 }

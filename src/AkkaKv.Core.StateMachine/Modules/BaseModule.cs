@@ -14,7 +14,8 @@ internal sealed class BaseModule : Module
         // Databases, users, sessions, staging and the settings of the cluster
         new CloseSession(), new DbSize(), new DeleteUser(), new EvictIfUnchanged(), new ExpireIfUnchanged(), new ExpireStaging(),
         new FlushAll(), new FlushDb(), new LargeCommand(), new LoadUsers(), new MemoryUsage(), new OpenSession(), new RaiseLevel(),
-        new RecordBackup(), new SetClusterSettings(), new SetMemoryLimits(), new SetUser(), new StageAppend(), new StageBegin(),
+        new RecordBackup(), new SetClusterSettings(), new SetMemoryLimits(), new SetClockLead(),
+        new SetUser(), new StageAppend(), new StageBegin(),
         new StageCommit(), new StageEnd(), new StageRenew(), new SwapDb(), new UploadChunk(), new UploadCommit(),
 
         // Transactions

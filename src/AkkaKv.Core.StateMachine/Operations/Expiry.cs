@@ -14,7 +14,7 @@ internal enum ExpiryKind : byte
     /// <summary>Milliseconds after the entry's timestamp (EX, PX).</summary>
     Relative = 2,
 
-    /// <summary>Unix milliseconds (EXAT, PXAT).</summary>
+    /// <summary>Unix milliseconds by the servers' wall clocks (EXAT, PXAT).</summary>
     Absolute = 3,
 }
 
@@ -52,20 +52,22 @@ internal readonly record struct Expiry(ExpiryKind Kind, long Milliseconds)
             : null;
     }
 
-    /// <summary>
-    /// Returns the expiry of a key that is written at <paramref name="timestamp"/> and currently holds <paramref name="item"/>.
-    /// </summary>
-    public long For(Item? item, long timestamp) => Kind switch
+    /// <summary>Returns the expiry that a command gives a key which currently holds <paramref name="item"/>.</summary>
+    public long For(Item? item, scoped in Execution x) => Kind switch
     {
         ExpiryKind.None => Item.NoExpiry,
         ExpiryKind.Keep => item?.ExpireAt ?? Item.NoExpiry,
-        _ => Resolve(timestamp),
+        _ => Resolve(x),
     };
 
-    /// <summary>Converts the expiry to Unix milliseconds. The result is never <see cref="Item.NoExpiry"/>.</summary>
-    public long Resolve(long timestamp)
+    /// <summary>Converts the expiry to Unix milliseconds of cluster time. The result is never <see cref="Item.NoExpiry"/>.</summary>
+    public long Resolve(scoped in Execution x)
     {
-        if (Kind == ExpiryKind.Absolute) return Math.Min(Milliseconds, long.MaxValue - 1);
-        return Milliseconds > long.MaxValue - 1 - timestamp ? long.MaxValue - 1 : timestamp + Milliseconds;
+        var origin = Kind != ExpiryKind.Absolute ? x.Now : x.IsInLog ? x.Log.ClockLead : 0;
+        return Milliseconds > long.MaxValue - 1 - origin ? long.MaxValue - 1 : origin + Milliseconds;
     }
+
+    /// <summary>Like <see cref="Resolve"/>, for a hash field. The lead of cluster time must not take it beyond its limit.</summary>
+    public long ResolveForField(scoped in Execution x) =>
+        x.IsInLog && x.Log.ClockLead > 0 ? Math.Min(Resolve(x), LatestOfField) : Resolve(x);
 }

@@ -431,6 +431,12 @@ public sealed partial class KeyValueState
         return view;
     }
 
+    /// <summary>Frees the blocks of the items that were replaced outside an entry.</summary>
+    internal void ReclaimBlocks() => _databases.Reclaimer.Reclaim();
+
+    /// <summary>Ends a <see cref="TimeReset"/>.</summary>
+    internal void ResetTimestamp(long timestamp) => _timestamp = _lastLogTimestamp = _expiryTime = timestamp;
+
     /// <summary>
     /// Turns the state of a stopped shard into that of a store outside any deployment, with the keys of the shard's slots.
     /// </summary>

@@ -204,6 +204,7 @@ internal static class InfoCommand
         Field(text, "ready", status.Ready ? 1 : 0);
         Field(text, "server_state", ServerFacts.NameOf(ServerFacts.StateOf(status)));
         Field(text, "write_refusal", ServerFacts.NameOf(ServerFacts.RefusalOf(status)));
+        Field(text, "memory_limited_by", ServerFacts.NameOf(status.MemoryBound));
         Field(text, "cluster_condition", ServerFacts.NameOf(ClusterCondition.SeenBy(status, gateway).Kind));
         foreach (var member in status.Roster is null ? [] : ServerFacts.SeenBy(status))
             Field(text, $"member{member.Name}_state", ServerFacts.NameOf(member.State));
@@ -211,6 +212,7 @@ internal static class InfoCommand
             Field(text, "not_ready_reason", reason.ReplaceLineEndings(" "));
         else if (!status.Ready)
             Field(text, "not_ready_cause", Readiness.Explain(status));
+        Field(text, "clock_lead_ms", (long)status.ClockLead.TotalMilliseconds);
         Field(text, "lease", status.LeaseValid ? 1 : 0);
         Field(text, "divergence", status.Divergence.ToString().ToLowerInvariant());
         Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));

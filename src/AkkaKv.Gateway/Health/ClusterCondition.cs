@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Gateway.Health;
 
@@ -11,6 +12,7 @@ internal enum ConditionKind : byte
     MemoryFull,
     Disputed,
     NoSlots,
+    TimeAhead,
     DifferentClusters,
     Unreachable,
     NotCreated,
@@ -35,13 +37,19 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 
     private const string Guide = "\"A majority is lost\" in docs/troubleshoot.md";
 
+    /// <summary>Less data than this is not what fills a disk, so deleting it would be in vain.</summary>
+    private const long DeletableBytesMin = 16L << 20;
+
+    /// <summary>A smaller lead of cluster time is gone within ten minutes.</summary>
+    public static readonly TimeSpan ClockLeadMax = TimeSpan.FromSeconds(5);
+
     /// <summary>It names no server, because discarded files may hold more than an intact server that was behind.</summary>
     private const string RecoveryAdvice = "If a volume is not mounted, mount it and restart its server. Otherwise stop all servers, and "
         + "run `akkakv recover --salvage --data DIR --config FILE` on each, which reports its data and then asks. Confirm only where the "
         + "data is most recent, and start that server. Add any others with `akkakv member add`, move their data directories aside, and "
         + $"start them with --join. See {Guide}, and \"Damaged data\" there if a backup is more recent.";
 
-    /// <summary>True if some server serves reads and all writes.</summary>
+    /// <summary>True if some server serves reads and all writes, and nothing is wrong with the cluster as a whole.</summary>
     public bool Serves => Kind is ConditionKind.Healthy or ConditionKind.Degraded;
 
     /// <summary>True if no wait, and no start of another server, can make the cluster serve again.</summary>
@@ -74,19 +82,9 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         }
 
         if (serving.Exists(static server => server.Refusal == WriteRefusal.DisksFull))
-        {
-            return new(
-                ConditionKind.DisksFull, "No majority has disk space, so commands that add data get MISCONF",
-                "Start any server that is down, and add disk space. Deleting keys also works, while a majority of the voters serves.");
-        }
-
+            return DisksFull(serving.Max(static server => server.DataBytes));
         if (serving.Exists(static server => server.Refusal == WriteRefusal.MemoryFull))
-        {
-            return new(
-                ConditionKind.MemoryFull, "The data has reached its memory limit, so commands that add data get OOM",
-                "Delete keys, raise max-memory (with tiering, check max-data too), or enable eviction with max-memory-policy.");
-        }
-
+            return MemoryFull(serving);
         if (serving.Exists(static server => server.HasNoSlots))
         {
             return new(
@@ -94,6 +92,8 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
                 "Name a new store in `akkakv shard add` or `akkakv shard replace`. For any other, run `akkakv status` at another shard.");
         }
 
+        if (serving.Max(static server => server.ClockLead) is var lead && lead > ClockLeadMax)
+            return TimeAhead(lead);
         return serving.Count == count
             ? new(ConditionKind.Healthy, "All servers serve reads and writes")
             : new(
@@ -153,6 +153,34 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
             ConditionKind.NoLeader, "The servers are loading their data, electing a leader, or catching up",
             "Wait. If this lasts, check their logs, their disks, and that their cluster and stream ports are open to each other."
             + (hasExisted || silent.Count == 0 ? "" : $" A new store also needs {Names(silent)} to end its bootstrap, {EvenEmpty}."));
+    }
+
+    private static ClusterCondition DisksFull(long dataBytes) => new(
+        ConditionKind.DisksFull, "No majority has disk space, so commands that add data get MISCONF",
+        "Start any server that is down, and remove other programs' files or add disk space."
+        + (dataBytes < DeletableBytesMin ? "" : " Otherwise delete keys, which works while a majority of the voters serves."));
+
+    private static ClusterCondition MemoryFull(List<ServerFacts> serving)
+    {
+        var limiting = serving.FindAll(static server => server.MemoryBound is not (MemoryBound.None or MemoryBound.OtherServer));
+        var bound = limiting.Count > 0 ? limiting[0].MemoryBound : serving.Max(static server => server.MemoryBound);
+        limiting.RemoveAll(server => server.MemoryBound != bound);
+        var where = limiting.Count == serving.Count ? "every server" : Names(limiting);
+        return new(
+            ConditionKind.MemoryFull, "The data has reached its memory limit, so commands that add data get OOM",
+            MemoryAdvice.For(bound, where, serving.Exists(static server => server.HasEviction)));
+    }
+
+    /// <summary>The texts have whole seconds, so that they change rarely.</summary>
+    private static ClusterCondition TimeAhead(TimeSpan lead)
+    {
+        lead = TimeSpan.FromSeconds(Math.Round(lead.TotalSeconds));
+        return new(
+            ConditionKind.TimeAhead,
+            $"The cluster time is {DurationText.Of(lead)} ahead of the servers' clocks, because these have been set back",
+            "If the clocks are wrong now, correct them. Otherwise the cluster time returns to them in "
+            + $"{DurationText.Of(lead * ClusterClock.SlewDivisor)}, or at once with `akkakv recover --reset-time`. See \"Wrong clocks\" in "
+            + "docs/troubleshoot.md.");
     }
 
     private static ClusterCondition NotCreated(List<ServerFacts> silent) => silent.Count > 0

@@ -10,6 +10,9 @@ internal static class Diagnosis
     /// <summary>The condition of a server with a stuck thread. Only the server itself can observe it.</summary>
     public const string Stuck = "stuck";
 
+    /// <summary>While a majority has space, a full server takes no entries, and so no deletions either.</summary>
+    public const string DiskFullAdvice = "Remove other programs' files from its disk, or add disk space. It then resumes by itself.";
+
     /// <summary>The shortest stall that is a problem. Shorter ones occur on a healthy machine under load.</summary>
     private static readonly TimeSpan StallMin = TimeSpan.FromSeconds(2);
 
@@ -84,5 +87,5 @@ internal static class Diagnosis
         "Check its disk and the kernel log. If the disk has failed, replace it and start the server with an empty data directory.");
 
     private static ServerProblem DiskFull(int id) =>
-        new(id, PeerCondition.DiskFull.ToName(), "its disk is full", "Delete keys, or add disk space.");
+        new(id, PeerCondition.DiskFull.ToName(), "its disk is full", DiskFullAdvice);
 }

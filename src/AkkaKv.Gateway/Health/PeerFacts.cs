@@ -23,4 +23,13 @@ internal static class PeerFacts
     /// </summary>
     public static long LagOf(this ReplicaStatus status, PeerStatus peer) =>
         (status.Peers.Max(static other => other.Match.Value) - peer.Match.Value) % Limits.RecoveryIndexGap;
+
+    /// <summary>Returns the entries that a majority has, but one replica lacks. The indexes are from one report of the leader.</summary>
+    /// <param name="match">The replica's last entry.</param>
+    /// <param name="voters">The last entry of each voter.</param>
+    public static long CommittedLagOf(long match, IEnumerable<long> voters)
+    {
+        var matches = voters.OrderDescending().ToList();
+        return Math.Max(0, matches.ElementAtOrDefault(Quorum.Size(matches.Count) - 1) - match) % Limits.RecoveryIndexGap;
+    }
 }

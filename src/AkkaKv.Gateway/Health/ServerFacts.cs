@@ -48,11 +48,23 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
 {
     public WriteRefusal Refusal { get; init; }
 
+    /// <summary>The size of its data, including cold values.</summary>
+    public long DataBytes { get; init; }
+
+    /// <inheritdoc cref="ReplicaStatus.MemoryBound"/>
+    public MemoryBound MemoryBound { get; init; }
+
+    /// <summary>Its <c>max-memory-policy</c> evicts keys.</summary>
+    public bool HasEviction { get; init; }
+
     /// <summary>It reports that the servers' data differs, and that no majority agrees.</summary>
     public bool IsDisputed { get; init; }
 
     /// <summary>It knows that its store waits to be added to a deployment, or has been suspended in one.</summary>
     public bool HasNoSlots { get; init; }
+
+    /// <inheritdoc cref="ReplicaStatus.ClockLead"/>
+    public TimeSpan ClockLead { get; init; }
 
     public static ServerState StateOf(ReplicaStatus status) => status switch
     {
@@ -83,8 +95,12 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
                 IsVoter: roster.RoleOf(member.Ordinal) == RosterRole.Voter)
             {
                 Refusal = RefusalOf(status),
+                DataBytes = status.Memory.Bytes,
+                MemoryBound = status.MemoryBound,
+                HasEviction = status.EvictionPolicy != EvictionPolicy.NoEviction,
                 IsDisputed = status.IsChecksumDisputed,
                 HasNoSlots = hasNoSlots,
+                ClockLead = status.ClockLead,
             }),
         ];
     }

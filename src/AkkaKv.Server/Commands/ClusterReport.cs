@@ -110,6 +110,18 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// <summary>Returns the member that a report is from, or that has the address at which no server answered; null if unknown.</summary>
     public ClusterMember? MemberOf(ServerReport report) => Members.FirstOrDefault(member => IsOf(report, member));
 
+    /// <summary>
+    /// Returns the committed entries that a server lacks. The servers are asked at different instants, so their own indexes are compared
+    /// only if it is not ready, and may still have to apply its log.
+    /// </summary>
+    public long LagOf(ServerReport report)
+    {
+        var voters = report.Members.Where(static member => member.Role == RosterRole.Voter).Select(member => report.PeerOf(member.Id));
+        return report is { IsReady: true, Id: { } id } && report.PeerOf(id) is { } own
+            ? PeerFacts.CommittedLagOf(own.MatchIndex, voters.Select(static peer => peer?.MatchIndex ?? 0))
+            : Servers.Max(static server => server.Number("commit_index")) - report.Number("commit_index");
+    }
+
     private ServerFacts FactsOf(ServerReport report)
     {
         var member = MemberOf(report);
@@ -117,7 +129,11 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         return new($"{member?.Id ?? (object)report.Server}", state, IsVoter: member is { Role: RosterRole.Voter } || IsAlias(member))
         {
             Refusal = report.Refusal,
+            DataBytes = report.DataBytes,
+            MemoryBound = report.MemoryBound,
+            HasEviction = report.HasEviction,
             IsDisputed = report.IsChecksumDisputed,
+            ClockLead = report.ClockLead,
             HasNoSlots = report.IsCurrent && (report.Text("awaits_deployment") == "1" || report.Text("cluster_condition") == "no_slots"),
         };
 

@@ -41,7 +41,7 @@ internal static class CommonOptions
     public static Option<bool> Force() => Flag("--force", "Replace the data that the store holds. Otherwise the store must be empty.");
 
     public static Option<bool> IgnoreClock() =>
-        Flag("--ignore-clock", "Restore although the store's time is behind the backup's. Fencing tokens may then repeat.");
+        Flag("--ignore-clock", "Restore whatever the store's time is. Fencing tokens may then repeat, or keys expire early.");
 
     public static Argument<string> FileArgument(string description) => new("FILE") { Description = description };
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
@@ -15,6 +16,9 @@ internal static class DoctorCommand
 {
     private const string DivergedAdvice =
         "It repairs itself when all servers are up and run the same build. Otherwise restart it with repair-across-builds = on.";
+
+    /// <summary>The share of its limit from which the size of the data is reported.</summary>
+    private const double FullShare = 0.9;
 
     private static readonly TimeSpan ClockSkewMax = TimeSpan.FromSeconds(1);
 
@@ -92,34 +96,21 @@ internal static class DoctorCommand
                 _ when diagnosis is not null => report.IsReady ? diagnosis : diagnosis with { Severity = Severity.Problem },
                 { IsReady: false } => new(Severity.Problem, $"{report.Server} is not ready", report.NotReadyReason),
                 _ when report.Text("aof_last_write_status") == "err" => new(
-                    Severity.Problem, $"{report.Server}: the disk is full", "Delete keys, or add disk space."),
+                    Severity.Problem, $"{report.Server}: the disk is full", Diagnosis.DiskFullAdvice),
                 { Refusal: not WriteRefusal.None } => new(Severity.Good, $"{report.Server} serves reads"),
                 _ => new(Severity.Good, $"{report.Server} serves reads and writes"),
             };
             if (report.UnreadableSnapshot is { } unreadable)
                 yield return unreadable;
-            if (report.ClockAhead is { } ahead && ahead.Duration() > ClockSkewMax)
+            if (report.ClockAhead - report.ClockLead is { } ahead && ahead.Duration() > ClockSkewMax)
             {
                 yield return new(
                     Severity.Warning, $"{report.Server}: its clock differs from this machine's by {ahead.TotalSeconds:0.0} s",
                     "Key expiry follows the majority's clocks. Synchronize them with NTP (chrony, systemd-timesyncd).");
             }
 
-            var (data, dataMax) = (report.Number("tiering_data_bytes"), report.Number("tiering_max_data"));
-            if (dataMax > 0 && data > dataMax * 0.9)
-            {
-                yield return new(
-                    Severity.Warning, $"{report.Server}: the data takes {TextFormat.Bytes(data)} of max-data, {TextFormat.Bytes(dataMax)}",
-                    "Delete keys, raise max-data, or enable eviction with max-memory-policy.");
-            }
-
-            var (used, max) = (report.Number("used_memory"), report.Number("maxmemory"));
-            if (max > 0 && used > max * 0.9)
-            {
-                yield return new(
-                    Severity.Warning, $"{report.Server}: the data uses {TextFormat.Bytes(used)} of {TextFormat.Bytes(max)}",
-                    "Delete keys, raise max-memory, or enable eviction with max-memory-policy.");
-            }
+            if (CheckMemory(report) is { } memory)
+                yield return memory;
         }
 
         var versions = reports
@@ -162,6 +153,20 @@ internal static class DoctorCommand
         if (!configured.Members.IsEmpty || ServerAddress.IsLocal(named))
             return configured;
         return await ClusterReport.CollectAsync(named).ConfigureAwait(false) is { Members.IsEmpty: false } current ? current : configured;
+    }
+
+    /// <summary>A cache is meant to be full. If it cannot evict, the cluster's condition says so. Only the limiting servers warn.</summary>
+    private static Finding? CheckMemory(ServerReport report)
+    {
+        if (report.HasEviction || report.MemoryBound == MemoryBound.OtherServer)
+            return null;
+        var (data, dataMax) = (report.Number("tiering_data_bytes"), report.Number("tiering_max_data"));
+        var (used, max) = (report.Number("used_memory"), report.Number("maxmemory"));
+        var size = dataMax > 0 && data > dataMax * FullShare ? $"takes {TextFormat.Bytes(data)} of max-data, {TextFormat.Bytes(dataMax)}"
+            : max > 0 && used > max * FullShare ? $"uses {TextFormat.Bytes(used)} of {TextFormat.Bytes(max)}"
+            : null;
+        var advice = MemoryAdvice.For(report.MemoryBound, "this server", hasEviction: false);
+        return size is null ? null : new(Severity.Warning, $"{report.Server}: the data {size}", advice);
     }
 
     private static Finding CheckUnreached(UnreachedServer server) => server.State switch

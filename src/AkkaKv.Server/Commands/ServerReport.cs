@@ -27,6 +27,14 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 
     public WriteRefusal Refusal => ServerFacts.Parse<WriteRefusal>(Text("write_refusal")) ?? RefusalOfOlderRelease;
 
+    /// <summary>Older releases do not report it.</summary>
+    public MemoryBound MemoryBound => ServerFacts.Parse<MemoryBound>(Text("memory_limited_by")) ?? MemoryBound.None;
+
+    public bool HasEviction => Text("maxmemory_policy") is not ("" or "noeviction");
+
+    /// <summary>The size of the data, including cold values.</summary>
+    public long DataBytes => Math.Max(Number("used_memory"), Number("tiering_data_bytes"));
+
     /// <summary>The server speaks the Redis Cluster protocol.</summary>
     public bool IsClusterMode => Text("cluster_enabled") == "1";
 
@@ -54,8 +62,11 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     public IEnumerable<SickServer> SickServers => IdsAfter("problem").Select(id => new SickServer(
         MemberOf(id), new ServerProblem(id, Text($"problem{id}"), Text($"problem{id}_cause"), Text($"problem{id}_advice"))));
 
-    /// <summary>How far the server's clock is ahead of this machine's; null if the server does not report its time.</summary>
+    /// <summary>How far the server's cluster time is ahead of this machine's clock; null if the server does not report its time.</summary>
     public TimeSpan? ClockAhead { get; init; }
+
+    /// <summary>How far its cluster time is ahead of the clocks of the majority.</summary>
+    public TimeSpan ClockLead => TimeSpan.FromMilliseconds(Number("clock_lead_ms"));
 
     /// <summary>The number of keys in all databases.</summary>
     public long Keys => Fields.Where(pair => pair.Key.StartsWith("db", StringComparison.Ordinal))

@@ -37,11 +37,10 @@ internal static class StatusCommand
 
     public static string Format(ClusterReport cluster)
     {
-        var index = cluster.Servers.Max(report => report.Number("commit_index"));
         string[][] rows =
         [
             Headers,
-            .. cluster.Servers.Select(report => FormatRow(report, index, cluster)),
+            .. cluster.Servers.Select(report => FormatRow(report, cluster)),
             .. cluster.Unreached.Select(FormatRow),
         ];
         var condition = cluster.Condition;
@@ -73,7 +72,7 @@ internal static class StatusCommand
 
     private static string[] FormatRow(UnreachedServer server) => [server.Member.ShortName, Join(server.Member.RoleLabel, server.Summary)];
 
-    private static string[] FormatRow(ServerReport report, long index, ClusterReport cluster)
+    private static string[] FormatRow(ServerReport report, ClusterReport cluster)
     {
         var label = cluster.MemberOf(report)?.RoleLabel;
         if (report.Problem is not null)
@@ -85,11 +84,8 @@ internal static class StatusCommand
         return
         [
             report.Server.ToString(), role, report.Text("epoch").Split('.')[0].TrimStart('e'), FormatCount(report.Number("commit_index")),
-            FormatCount(index - report.Number("commit_index")), report.Text("lease") == "1"
-                ? "local"
-                : "via leader", FormatCount(report.Keys),
-            TextFormat.Bytes(Math.Max(report.Number("used_memory"), report.Number("tiering_data_bytes"))),
-            TextFormat.Bytes(report.Number("used_memory_rss")),
+            FormatCount(cluster.LagOf(report)), report.Text("lease") == "1" ? "local" : "via leader", FormatCount(report.Keys),
+            TextFormat.Bytes(report.DataBytes), TextFormat.Bytes(report.Number("used_memory_rss")),
             FormatCount(report.Number("connected_clients")), report.Text("akkakv_version"), FormatClock(report),
         ];
     }

@@ -55,7 +55,11 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
         return new(name, state ?? ServerState.Silent, IsVoter: (string?)status["role"] == RosterRole.Voter.ToName())
         {
             Refusal = ServerFacts.Parse<WriteRefusal>((string?)status["writeRefusal"]) ?? WriteRefusal.None,
+            DataBytes = (long?)status["data"] ?? 0,
+            MemoryBound = ServerFacts.Parse<MemoryBound>((string?)status["memoryLimitedBy"]) ?? MemoryBound.None,
+            HasEviction = (bool?)status["hasEviction"] == true,
             IsDisputed = (bool?)status["checksumDisputed"] == true,
+            ClockLead = TimeSpan.FromMilliseconds((long?)status["clockLead"] ?? 0),
             HasNoSlots = (bool?)status["hasNoSlots"] == true,
         };
     }

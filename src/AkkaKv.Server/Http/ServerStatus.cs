@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
@@ -26,6 +27,7 @@ internal static class ServerStatus
             ["version"] = typeof(ServerStatus).Assembly.GetName().Version!.ToString(3),
             ["started"] = new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds(),
             ["time"] = store.View.UnixMicroseconds / 1000,
+            ["clockLead"] = (long)status.ClockLead.TotalMilliseconds,
             ["ready"] = status.Ready,
             ["state"] = status.Role.ToString().ToLowerInvariant(),
             ["leader"] = status.Leader is { } leader ? store.Servers.IdOf(leader) : null,
@@ -33,6 +35,8 @@ internal static class ServerStatus
             ["notReadyReason"] = status.OperatorReason,
             ["serverState"] = ServerFacts.NameOf(ServerFacts.StateOf(status)),
             ["writeRefusal"] = ServerFacts.NameOf(ServerFacts.RefusalOf(status)),
+            ["memoryLimitedBy"] = ServerFacts.NameOf(status.MemoryBound),
+            ["hasEviction"] = status.EvictionPolicy != EvictionPolicy.NoEviction,
             ["hasNoSlots"] = ServerFacts.HasNoSlotsAt(store.Gateway.Gateway),
             ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,
@@ -44,6 +48,7 @@ internal static class ServerStatus
             ["snapshotUnreadable"] = status.IsSnapshotUnreadable,
             ["refusesGrowth"] = status.RefusesGrowth || status.IsOutOfMemory,
             ["commit"] = status.Commit.Value,
+            ["lag"] = LagOf(status),
             ["keys"] = statistics.State.Count,
             ["data"] = statistics.State.MemoryBytes,
             ["dataMax"] = statistics.Tiering.IsActive ? statistics.Tiering.DataBytesMax : status.Memory.Max,
@@ -64,6 +69,13 @@ internal static class ServerStatus
             json["tiering"] = Describe(tiering, statistics);
         return json;
     }
+
+    /// <summary>Null unless the server is ready. The page then compares its applied entries with those of the others.</summary>
+    private static long? LagOf(ReplicaStatus status) => !status.Ready || !status.Peers.Any(peer => peer.Id == status.Id)
+        ? null
+        : PeerFacts.CommittedLagOf(
+            status.Peers.First(peer => peer.Id == status.Id).Match.Value,
+            status.Peers.Where(peer => status.RoleOf(peer.Id) == RosterRole.Voter).Select(static peer => peer.Match.Value));
 
     private static JsonObject Describe(TieringStatus tiering, Moment statistics) => new()
     {

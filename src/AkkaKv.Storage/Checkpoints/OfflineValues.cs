@@ -55,6 +55,17 @@ internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
         }
     }
 
+    /// <summary>Like <see cref="ListStored"/>, for a caller that may load and replace every item.</summary>
+    public IEnumerable<Item> ListForChange(KeyValueState state, KeyTable table)
+    {
+        foreach (var item in ListStored(table))
+        {
+            yield return item;
+            state.ReclaimBlocks();
+            LimitMemory(state);
+        }
+    }
+
     /// <summary>No file is deleted while the server is stopped.</summary>
     public bool TryRetain(DataFileId id, bool isForReader) => true;
 

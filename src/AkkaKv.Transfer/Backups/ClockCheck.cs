@@ -1,4 +1,6 @@
 using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -13,9 +15,28 @@ internal static class ClockCheck
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns when the store's time has passed the backup's.</summary>
-    /// <exception cref="IOException">The store's time is too far behind.</exception>
-    public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output) => AwaitTime(
-        backup.Parts.Max(static part => part.Parts.ScriptClock.Last), backup.Parts.Max(static part => part.Timestamp), servers, output);
+    /// <exception cref="IOException">The store's time is too far behind, or ahead of its own clocks.</exception>
+    public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output)
+    {
+        RequireNoLead(servers, " If the backup was taken since then, add --ignore-clock.");
+        var scriptTime = backup.Parts.Max(static part => part.Parts.ScriptClock.Last);
+        AwaitTime(scriptTime, backup.Parts.Max(static part => part.Timestamp), servers, output);
+    }
+
+    /// <summary>Staged keys keep their expiries, which a store whose time is ahead would reach early (rule R14).</summary>
+    /// <param name="alternative">Ends the error's message.</param>
+    /// <exception cref="IOException">The store's time is ahead of its clocks.</exception>
+    public static void RequireNoLead(IEnumerable<ServerAddress> servers, string alternative = "")
+    {
+        using var connection = new FailoverConnection(servers);
+        var reply = connection.Execute("INFO", "akkakv");
+        var field = reply.IsError ? null : ReplyExtensions.ParseInfo(reply.Text).GetValueOrDefault("clock_lead_ms");
+        if (!long.TryParse(field, CultureInfo.InvariantCulture, out var lead) || lead <= ClusterCondition.ClockLeadMax.TotalMilliseconds)
+            return;
+        throw new StoreUnchangedException(
+            $"The store's time is {DurationText.Of(TimeSpan.FromMilliseconds(lead))} ahead since its servers' clocks were set back, so "
+            + $"keys would expire early. {StagingClient.Unchanged} See \"Wrong clocks\" in docs/troubleshoot.md.{alternative}");
+    }
 
     /// <param name="scriptTime">The last TIME that a script has read, in Unix microseconds; 0 if none is recorded.</param>
     /// <param name="timestamp">

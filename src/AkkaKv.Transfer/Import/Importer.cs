@@ -96,8 +96,13 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
         return new KeyCount(counts.Sum(static count => count.Keys), counts.Sum(static count => count.Expiring));
     }
 
-    private DeploymentStaging BeginStaging() =>
-        new(DeploymentDiscovery.DiscoverReachable(servers), isForced ? StagingMode.Replace : StagingMode.IntoEmpty, SlotSet.All);
+    private DeploymentStaging BeginStaging()
+    {
+        var map = DeploymentDiscovery.DiscoverReachable(servers);
+        foreach (var shard in map.Shards)
+            ClockCheck.RequireNoLead(shard.Servers);
+        return new(map, isForced ? StagingMode.Replace : StagingMode.IntoEmpty, SlotSet.All);
+    }
 
     /// <summary>Loads the source into the staging area, and throws unless all of it fits the store.</summary>
     private ImportSink Fill(DeploymentStaging staging, long expectedKeys, Action<ImportSink> load)

@@ -11,6 +11,7 @@ public sealed class HeartbeatCodecTests
     /// <summary>The least length of the first extension: the memory limit, and the flag that no checksum follows.</summary>
     private const int ChecksumBytesMin = sizeof(long) + 1;
     private const int FirstLevelBytes = 1;
+    private const int ClockLeadBytes = 8;
 
     private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
     private static readonly PrimaryChoice Primary = new(Generation: 6, new ReplicaId(2));
@@ -28,7 +29,8 @@ public sealed class HeartbeatCodecTests
         var withHealth = extended with { IsStalled = flag, IsStandby = !flag, HasQuorum = flag, Peers = [.. peers] };
         var withPrimary = withHealth with { Primary = flag ? Primary : PrimaryChoice.Pending };
 
-        AssertExtends(plain, extended, withHealth, withPrimary, withPrimary with { SetsFirstLevel = flag });
+        var withLevel = withPrimary with { SetsFirstLevel = flag };
+        AssertExtends(plain, extended, withHealth, withPrimary, withLevel, withLevel with { ClockLead = 7 });
     }
 
     [Theory]
@@ -44,7 +46,8 @@ public sealed class HeartbeatCodecTests
         var withHealth = extended with { Health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005)) };
         var withPrimary = withHealth with { Primary = Primary, IsDraining = isHealthy };
 
-        AssertExtends(plain, extended, withHealth, withPrimary, withPrimary with { AwaitsFirstLevel = !isHealthy });
+        var withLevel = withPrimary with { AwaitsFirstLevel = !isHealthy };
+        AssertExtends(plain, extended, withHealth, withPrimary, withLevel, withLevel with { ClockLead = -7 });
     }
 
     /// <summary>Returns the least length of the fields that older builds omit from a message.</summary>
@@ -52,7 +55,7 @@ public sealed class HeartbeatCodecTests
         HealthBytes(message) is > 0 and var health ? ChecksumBytesMin + health + LastBytesMin(message) : 0;
 
     /// <summary>Returns the least length of the fields after the health.</summary>
-    private static int LastBytesMin(Message message) => (message is Message.Heartbeat ? 1 : 2) + FirstLevelBytes;
+    private static int LastBytesMin(Message message) => (message is Message.Heartbeat ? 1 : 2) + FirstLevelBytes + ClockLeadBytes;
 
     private static int HealthBytes(Message message) => message switch
     {
@@ -61,16 +64,18 @@ public sealed class HeartbeatCodecTests
         _ => 0,
     };
 
-    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth, Message withPrimary, Message withFirstLevel)
+    private static void AssertExtends(
+        Message plain, Message withChecksums, Message withHealth, Message withPrimary, Message withFirstLevel, Message withClockLead)
     {
-        var bytes = Encode(withFirstLevel);
+        var bytes = Encode(withClockLead);
         var ends = new Dictionary<int, Message>
         {
             [Encode(plain).Length - OptionalBytes(plain)] = plain,
             [Encode(withHealth).Length - LastBytesMin(plain) - HealthBytes(plain)] = withChecksums,
             [Encode(withHealth).Length - LastBytesMin(plain)] = withHealth,
-            [bytes.Length - FirstLevelBytes] = withPrimary,
-            [bytes.Length] = withFirstLevel,
+            [bytes.Length - ClockLeadBytes - FirstLevelBytes] = withPrimary,
+            [bytes.Length - ClockLeadBytes] = withFirstLevel,
+            [bytes.Length] = withClockLead,
         };
 
         for (var length = 0; length <= bytes.Length; length++)

@@ -426,6 +426,20 @@ public sealed class SlotMoveTests : IDisposable
     }
 
     [Fact]
+    public void Move_is_refused_while_fencing_tokens_are_ahead_of_a_time_that_was_reset()
+    {
+        var scripts = _shards[0].State.Parts.ScriptClock;
+        scripts.Last = (_shards[0].Timestamp + 86_400_000) * 1000;
+        scripts.SetBack(_shards[0].Timestamp);
+        Move();
+
+        _shards.RunUntil(() => _shards.Shard(0).Problem != "");
+
+        Assert.EndsWith("reaches its fencing tokens only in 24.0 hours", _shards.Shard(0).Problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("freeze", _shards.Calls);
+    }
+
+    [Fact]
     public void Source_serves_its_slots_again_if_the_target_vanishes_while_they_are_frozen()
     {
         Fill();

@@ -20,7 +20,7 @@ public sealed class BackupTimeTests
         _store.Do("BACKUP", "RECORD", "500");
         var digest = StateDigest.Of(_store.State);
 
-        _store.State.Parts.BackupTime.Last++;
+        _store.State.Parts.BackupTime.Value++;
 
         Assert.Equal("time of the last backup", digest.FindDifference(StateDigest.Of(_store.State)));
     }
@@ -39,7 +39,7 @@ public sealed class BackupTimeTests
         _store.Do("FLUSHALL");
         _store.Reload();
 
-        Assert.Equal(500, _store.State.Parts.BackupTime.Last);
+        Assert.Equal(500, _store.State.Parts.BackupTime.Value);
     }
 
     [Theory]
@@ -49,5 +49,5 @@ public sealed class BackupTimeTests
     [InlineData(FeatureLevel.V6, "0000000000000000", false)]
     [InlineData(FeatureLevel.V6, "FFFFFFFFFFFFFFFF", false)]
     public void Only_a_block_that_a_snapshot_can_have_loads(int level, string block, bool loads) =>
-        Assert.Equal(loads, new BackupTime().TryLoad(Convert.FromHexString(block), Features.At(level), new LogIndex(1)));
+        Assert.Equal(loads, new TestLog().State.Parts.BackupTime.TryLoad(Convert.FromHexString(block), Features.At(level), new(1)));
 }

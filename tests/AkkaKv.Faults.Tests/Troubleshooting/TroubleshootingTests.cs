@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
 using AkkaKv.Gateway.Health;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Faults.Tests.Troubleshooting;
 
@@ -19,6 +20,7 @@ public sealed class TroubleshootingTests : IDisposable
         ["degraded disks_full"] = static test => test.FillDisksAsync(),
         ["no_leader different_clusters"] = static test => test.SplitClusterAsync(),
         ["stopped"] = static test => test.BootstrapByAccidentAsync(),
+        ["time_ahead"] = static test => test.CorrectClocksAsync(),
         ["disputed"] = static test => test.DivergeAsync(),
         ["no_slots no_majority"] = static test => test.RestartNewShardAsync(),
     };
@@ -99,6 +101,56 @@ public sealed class TroubleshootingTests : IDisposable
         static bool IsBlocked(ServerUnderTest server) => server.LogLinesWith("This server applies no writes").Length > 0;
     }
 
+    /// <summary>The servers start with clocks that are a day ahead, and restart with correct ones. Their values are cold.</summary>
+    private async Task CorrectClocksAsync()
+    {
+        Prerequisite.RequireLinux("LD_PRELOAD");
+        var library = Directory.GetDirectories("/usr/lib").Select(static folder => $"{folder}/faketime/libfaketimeMT.so.1")
+            .FirstOrDefault(File.Exists);
+        Prerequisite.Require(library is null ? "it needs the package faketime" : null);
+        var cluster = new ProcessCluster(3, "tiering = on, max-memory = 2MiB, max-data = 64MiB");
+        foreach (var variables in cluster.Servers.Select(static server => server.Environment))
+        {
+            (variables["LD_PRELOAD"], variables["FAKETIME"]) = (library!, "+1d");
+
+            // Otherwise the library lets timed waits return at once, and the servers spin.
+            (variables["FAKETIME_DONT_FAKE_MONOTONIC"], variables["FAKETIME_FORCE_MONOTONIC_FIX"]) = ("1", "0");
+        }
+
+        var (person, first) = (await StartFilledAsync(cluster), cluster[1]);
+        var token = AcquireLock("before");
+        KillAll(cluster);
+        foreach (var server in cluster.Servers)
+            server.Environment.Remove("LD_PRELOAD");
+        await cluster.StartAllAsync();
+
+        var inAnHour = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 3600;
+        var session = new string('x', 10_000);
+        using (var client = Operator.LogIn(cluster[2]))
+            client.RequireAll([.. Enumerable.Range(0, 500).Select(i => new[] { "SET", $"s{i}", session, "EXAT", $"{inAnHour}" })]);
+        Assert.Contains("24.0 hours ahead", await person.ExpectAsync("time_ahead", first, isLocal: true));
+        Assert.Empty(first.LogLinesWith("This machine's clock"));
+
+        string[] backup = [cluster.At("saved.backup"), "--servers", first.Address];
+        await Operator.RunAsync(["backup", .. backup]);
+        Assert.Contains("keys would expire early", await Operator.RunAsync(["restore", .. backup, "--force"], exitCode: 1));
+
+        KillAll(cluster);
+        await person.FollowAsync(Operator.SectionOf("Wrong clocks"), "recover", first, "--yes");
+        first.Start();
+        await person.ExpectIntactAsync(first);
+        using var reader = Operator.LogIn(first);
+        Assert.InRange(reader.Require("EXPIRETIME", "s7").Integer, inAnHour - 1, inAnHour + 120);
+        Assert.Equal(session, reader.Do("GET", "s7"));
+        Assert.InRange(AcquireLock("after"), token + 1, long.MaxValue);
+
+        long AcquireLock(string name)
+        {
+            using var client = Operator.LogIn(cluster[1]);
+            return long.Parse(client.Do("EVAL", LockScripts.Acquire, "2", name, $"{name}-token", "claim", "1000"));
+        }
+    }
+
     private async Task LoseMajorityAsync()
     {
         var person = Operate(new ProcessCluster(3, "bootstrap = off"));
@@ -111,7 +163,7 @@ public sealed class TroubleshootingTests : IDisposable
 
         using var client = Operator.LogIn(survivor);
         client.RequireAll([["SET", "ballast", new string('x', 1_000_000)], ["CONFIG", "SET", "maxmemory", "1000000"]]);
-        Assert.Contains("Delete keys", await person.ExpectAsync("memory_full", survivor, isLocal: true));
+        Assert.Contains("CONFIG SET maxmemory", await person.ExpectAsync("memory_full", survivor, isLocal: true));
         client.Require("DEL", "ballast");
 
         cluster[1].Kill();

@@ -316,6 +316,44 @@ public sealed class ClusterReportTests
         }
     }
 
+    [Fact]
+    public async Task Lag_is_taken_from_one_report_of_the_leader_and_not_from_indexes_of_different_instants()
+    {
+        SetReplies("a", Info(1, "match=40,reachable=1"));
+        SetReplies("b", Info(2, "match=40,reachable=1") + "commit_index:900\npeer2:match=102,reachable=1");
+        SetReplies("c", Info(3, "match=40,reachable=1"));
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Equal([0, 0, 60], cluster.Servers.Select(cluster.LagOf));
+    }
+
+    [Theory]
+    [InlineData("max_memory max_memory max_memory", "noeviction", "Raise max-memory on every server. Otherwise delete keys, or in a cache")]
+    [InlineData("other_server heap other_server", "noeviction", "The heap is the limit, so give server 2 more memory.")]
+    [InlineData("max_data other_server max_data", "noeviction", "Raise max-data on servers 1, 3,")]
+    [InlineData("config_set config_set config_set", "volatile-lru", "lowered it. Otherwise delete keys, because max-memory-policy cannot")]
+    [InlineData("other_server other_server other_server", "noeviction", "Raise the limit of the server that has the lowest")]
+    public async Task Advice_for_full_memory_names_the_limit_and_its_servers(string bounds, string policy, string advice)
+    {
+        foreach (var (i, bound) in bounds.Split(' ').Index())
+            SetReplies($"{"abc"[i]}", $"{Info(i + 1)}write_refusal:memory_full\nmemory_limited_by:{bound}\nmaxmemory_policy:{policy}");
+
+        Assert.Contains(advice, (await CollectAsync("a")).Condition.Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1_000_000, false)]
+    [InlineData(500_000_000, true)]
+    public async Task Full_disks_are_blamed_on_the_keys_only_if_those_take_space(long dataBytes, bool advisesDeleting)
+    {
+        SetReplies("a", $"{Info(1)}write_refusal:disks_full\nused_memory:{dataBytes}");
+
+        var advice = (await CollectAsync("a")).Condition.Advice;
+
+        Assert.Equal(advisesDeleting, advice.Contains("add disk space. Otherwise delete keys", StringComparison.Ordinal));
+    }
+
     private static string Problem(int id, string condition) =>
         $"problem{id}:{condition}\nproblem{id}_cause:cause of {condition}\nproblem{id}_advice:Advice.\n";
 

@@ -24,6 +24,14 @@ public sealed class DoctorTests
     }
 
     [Theory]
+    [InlineData("maxmemory_policy:allkeys-lru")]
+    [InlineData("memory_limited_by:other_server")]
+    public void Doctor_does_not_warn_of_a_full_cache_or_of_another_servers_limit(string field) => Assert.Equal(
+        Severity.Good,
+        Assert.Single(DoctorCommand.CheckServers([ServerReport.Read(new("a", 1), $"ready:1\nused_memory:99\nmaxmemory:100\n{field}")]))
+            .Severity);
+
+    [Theory]
     [InlineData("lease = 1s", "Good Warning")]
     [InlineData("lease = 1ms", "Problem")]
     public void Doctor_checks_the_configuration_of_a_joining_server(string setting, string severities)

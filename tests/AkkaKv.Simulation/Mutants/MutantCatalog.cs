@@ -283,6 +283,18 @@ internal static class MutantCatalog
             AfterReplicaStep = LocalStateMutations.ForgetSettingsAtStart,
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { ChangesSettings = true },
         },
+        new("a step of the clocks counts at once") { Rules = static (_, _) => new MutantRules { FollowsClockStepsAtOnce = true } },
+        new("requests pass before the lead of the time is logged")
+        {
+            Rules = static (_, _) => new MutantRules { IgnoresClockLead = true },
+        },
+        new("snapshots do not store the lead of the time")
+        {
+            AfterReplicaStep = static server =>
+            {
+                if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.ClockLead.Value = 0;
+            },
+        },
         new("snapshots do not store the time of scripts")
         {
             AfterReplicaStep = static server =>
@@ -294,7 +306,7 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = static server =>
             {
-                if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.BackupTime.Last = 0;
+                if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.BackupTime.Value = 0;
             },
             AdjustPlan = static plan => plan with { UsesAllCommands = true },
             FirstSeed = 6,

@@ -84,6 +84,10 @@ internal sealed class MutantRules : StoreRules
 
     public bool UsesOwnWallClock { get; init; }
 
+    public bool FollowsClockStepsAtOnce { get; init; }
+
+    public bool IgnoresClockLead { get; init; }
+
     public bool CountsLatePromises { get; init; }
 
     public bool WaitsForNoLease { get; init; }
@@ -191,6 +195,10 @@ internal sealed class MutantRules : StoreRules
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 
     public override bool IsPromiseLate(Instant now, Instant deadline) => !CountsLatePromises && base.IsPromiseLate(now, deadline);
+
+    public override TimeSpan DelayOfClockStep(TimeSpan configured) => FollowsClockStepsAtOnce ? TimeSpan.Zero : configured;
+
+    public override bool LogsClockLead => !IgnoresClockLead;
 
     public override long TimestampOf(long time, long wall) => UsesOwnWallClock ? wall : base.TimestampOf(time, wall);
 

@@ -379,6 +379,9 @@ internal sealed class SimulatedCluster
         RequestTimeout = TimeSpan.FromSeconds(2),
         HandOverAfter = TimeSpan.FromMilliseconds(300),
         ReadmitAfter = TimeSpan.FromMilliseconds(500),
+
+        // A schedule lasts for seconds, in which shards must follow their clocks.
+        ClockStepDelay = Plan.IsScenario ? TimeSpan.FromSeconds(8) : TimeSpan.Zero,
     };
 
     private static bool IsCorrect(SimulatedServer server) =>

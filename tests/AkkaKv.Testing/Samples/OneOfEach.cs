@@ -18,7 +18,7 @@ internal static class OneOfEach
         "MSETEX 2 key value other value NX EX 5", "DEL key other", "UNLINK key", "DELEX key IFNE value", "EXPIRE key 5 GT",
         "PEXPIRE key 5 NX", "EXPIREAT key 5", "PEXPIREAT key 5", "PERSIST key", "RENAME key value", "RENAMENX key value",
         "COPY key value REPLACE", "FLUSHALL", "FLUSHDB ASYNC", "EXPIREIFUNCHANGED key 9", "EVICTIFUNCHANGED key 9",
-        "OPENSESSION 1 99", "CLOSESESSION 3", "MEMORYLIMITS 0,0,0,4000000000,1000000000,0,0,0,0",
+        "OPENSESSION 1 99", "CLOSESESSION 3", "MEMORYLIMITS 0,0,0,4000000000,1000000000,0,0,0,0", "CLOCKLEAD 5",
         "RAISELEVEL 2", "ACL SETUSER # name on", "ACL DELUSER # name", "ACL LOAD #", "CONFIG SET maxmemory 1gb", "BACKUP RECORD 5",
         "MGET key other", "STRLEN key", "GETRANGE key 0 -1", "SUBSTR key 0 1", "EXISTS key other", "TOUCH key", "TYPE key", "TTL key",
         "PTTL key", "EXPIRETIME key", "PEXPIRETIME key", "OBJECT ENCODING key", "MEMORY USAGE key",

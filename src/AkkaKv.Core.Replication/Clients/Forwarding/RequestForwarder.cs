@@ -214,6 +214,12 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
         Propose(epoch, ready, now);
     }
 
+    public void ProposeClockLead(long milliseconds, Epoch epoch, Ready ready, Instant now)
+    {
+        SetClockLead.Write(_commands, milliseconds);
+        Propose(epoch, ready, now);
+    }
+
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
         if (sessionId == 0)

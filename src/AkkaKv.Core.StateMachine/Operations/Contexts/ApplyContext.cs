@@ -34,6 +34,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The timestamp of the current entry, in Unix milliseconds.</summary>
     public long Timestamp { get; set; }
 
+    /// <inheritdoc cref="StateParts.ClockLead"/>
+    public long ClockLead => (Live ?? this).Parts.ClockLead.Value;
+
     public long ExpiryTime => databases.IsExpiryHeld ? 0 : Timestamp;
 
     /// <summary>The features of the cluster's level (rule R22).</summary>
@@ -111,7 +114,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     }
 
     /// <summary>Returns the TIME of a script, in Unix microseconds.</summary>
-    public long NextScriptTime() => parts.ScriptClock.Next(Timestamp, Features);
+    /// <inheritdoc cref="ScriptClock.Next"/>
+    public long NextScriptTime(bool isForToken) => parts.ScriptClock.Next(Timestamp, Features, isForToken);
 
     public KeyTable? TableOf(int database) => databases.Find(database)?.Table;
 

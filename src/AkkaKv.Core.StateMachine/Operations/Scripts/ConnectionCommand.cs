@@ -77,7 +77,7 @@ internal sealed class ConnectionCommand : CommandSpec
 
     private static void Time(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
-        var time = context.Time ??= context.Apply?.NextScriptTime() ?? context.Now * 1000;
+        var time = context.Time ??= context.Apply?.NextScriptTime(context.IsAcquisition) ?? context.Now * 1000;
         reply.Array(2);
         reply.Bulk((time / 1_000_000).ToString(CultureInfo.InvariantCulture));
         reply.Bulk((time % 1_000_000).ToString(CultureInfo.InvariantCulture));

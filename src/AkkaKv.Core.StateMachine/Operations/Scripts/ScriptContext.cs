@@ -1,6 +1,8 @@
+using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.State;
 using AkkaKv.Lua;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
@@ -21,6 +23,9 @@ internal sealed class ScriptContext
 
     /// <summary>The script's TIME in Unix microseconds, which stands still while it runs; null until it has been read.</summary>
     public long? Time { get; set; }
+
+    /// <summary>True if the script acquires a lock while its TIME differs from that of other scripts.</summary>
+    public bool IsAcquisition { get; private set; }
 
     /// <summary>The features of the cluster's level, which limit a script also outside the log.</summary>
     public Features ClusterFeatures { get; private set; } = Features.Current;
@@ -63,6 +68,7 @@ internal sealed class ScriptContext
         Apply = x.IsInLog ? x.Log : null;
         BeginRead(x.Read);
         (Now, Time) = (x.Now, null);
+        IsAcquisition = Apply?.Parts.ScriptClock.IsSetBack == true && Ascii.Equals(x[1], LockScripts.Acquire);
         ClusterFeatures = x.State!.Features;
         Random = new DeterministicRandom(x.RandomSeed);
         Database = x.Database;

@@ -26,7 +26,7 @@ internal sealed class RecordBackup : Operation
     internal override void Run(ref Execution x)
     {
         var recorded = x.Log.Parts.BackupTime;
-        recorded.Last = Math.Max(recorded.Last, Math.Min(x.Integer(2), x.Now));
-        x.Reply.Integer(recorded.Last);
+        recorded.Value = Math.Max(recorded.Value, Math.Min(x.Integer(2), x.Now));
+        x.Reply.Integer(recorded.Value);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class StateParts
         Settings = new SettingsPart(databases.UndoLog);
         Staging = new StagingState(databases);
         Shard = new ShardPart(Staging);
-        _all = [databases.Removals, Users, Settings, ScriptClock, BackupTime, MemoryLimits, Staging, Shard];
+        _all = [databases.Removals, Users, Settings, ScriptClock, BackupTime, ClockLead, MemoryLimits, Staging, Shard];
     }
 
     public UsersPart Users { get; }
@@ -23,7 +23,16 @@ internal sealed class StateParts
 
     public ScriptClock ScriptClock { get; } = new();
 
-    public BackupTime BackupTime { get; } = new();
+    /// <summary>
+    /// The time of the last verified backup, in Unix milliseconds. It describes the store and not its data, so a restore leaves it alone.
+    /// </summary>
+    public NumberPart BackupTime { get; } = new(SnapshotBlock.BackupTime, "time of the last backup", static level => level.HasBackupTime);
+
+    /// <summary>
+    /// The milliseconds by which cluster time is ahead of the servers' wall clocks, after these were set back (rule R14). Clients mean the
+    /// wall clocks when they give an absolute expiry, so it is stored later by this much.
+    /// </summary>
+    public NumberPart ClockLead { get; } = new(SnapshotBlock.ClockLead, "lead of the cluster time", static level => level.CorrectsTime);
 
     public MemoryLimitsPart MemoryLimits { get; } = new();
 

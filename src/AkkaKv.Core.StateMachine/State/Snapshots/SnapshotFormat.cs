@@ -16,8 +16,10 @@ namespace AkkaKv.Core.State;
 /// Users      <see cref="Access.UserCodec"/>; below level 6, the lines of ACL LIST
 ///                                                                            before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
-/// ScriptTime Unix microseconds i64                                           before the sessions, if a script has read TIME (level 6)
+/// ScriptTime Unix microseconds i64; after a reset of the time (level 8), a second one, see <see cref="ScriptClock"/>
+///                                                                            before the sessions, if a script has read TIME (level 6)
 /// BackupTime Unix milliseconds i64                                           before the sessions, if a backup was recorded (level 6)
+/// ClockLead  milliseconds i64                                                before the sessions, if it is not 0 (level 8)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
@@ -108,4 +110,5 @@ internal enum SnapshotBlock : byte
     MemoryLimits = 21,
     DataFile = 22,
     Expiries = 23,
+    ClockLead = 24,
 }

@@ -28,6 +28,9 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     /// <summary>True to accept damaged or discarded files; see <see cref="SurvivingData.Salvage"/>.</summary>
     public bool Salvages { get; init; }
 
+    /// <summary>True to give the new cluster this machine's time, which must be earlier than that of the log.</summary>
+    public bool ResetsTime { get; init; }
+
     /// <summary>The commands to leave out of the replay.</summary>
     public IReadOnlyList<SkipTarget> Skips { get; init; } = [];
 
@@ -94,12 +97,17 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         var self = address.Resolve(ordinal, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Ordinal == ordinal));
         if (Detaches && data.State.Shard is null)
             throw new IOException($"--detach: {directory} does not hold a shard of a deployment. Nothing was changed.");
-        Report(data, old, self, skips);
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        if (ResetsTime && TimeReset.FindProblem(data.State, now) is { } problem)
+            throw new IOException($"--reset-time: {problem}. Nothing was changed.");
+        Report(data, old, self, skips, now);
         if (!isConfirmed && Ask() is { } refusal)
             return refusal;
 
         if (Detaches)
             data.State.Detach();
+        if (ResetsTime)
+            TimeReset.Apply(data.State, now, table => data.Values.ListForChange(data.State, table));
         Replace(files, storage, data.State, RosterOfOne(self, old));
         AdviseRejoining(old, self);
         return ExitCode.Success;
@@ -155,7 +163,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
     private static string Describe(RosterMember member) => $"{member.Id} ({member.ToEndpoint().Listing.ClientEndpoint})";
 
-    private void Report(SurvivingData data, Roster? old, RosterMember self, SkipList skips)
+    private void Report(SurvivingData data, Roster? old, RosterMember self, SkipList skips, long now)
     {
         var state = data.State;
         var others = old?.Members.Where(member => member.Ordinal != self.Ordinal).Select(Describe).ToList();
@@ -169,6 +177,13 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         if (Salvages)
             output.WriteLine("- That includes changes of users and passwords. A backup or another server may have later data.");
         ReportLostKeys(data);
+        if (ResetsTime)
+        {
+            output.WriteLine(
+                $"- The time will go back by {DurationText.Of(TimeSpan.FromMilliseconds(state.Timestamp - now))}, to this machine's "
+                + $"{DateTimeOffset.FromUnixTimeMilliseconds(now):u}. Keys keep their TTLs, and fencing tokens go on growing.");
+        }
+
         if (state.AppliedIndex - data.Committed is > 0 and var uncertain)
             output.WriteLine($"- Up to {uncertain} of the last entries may never have been committed. Their writes will take effect.");
         if (old?.Excludes(self) == true)

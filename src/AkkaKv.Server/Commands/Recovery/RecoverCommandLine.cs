@@ -16,6 +16,7 @@ internal static class RecoverCommandLine
         var yes = Flag("--yes", "Do not ask for confirmation.");
         var detach = Flag("--detach", "Make a shard's data a separate store, outside its deployment.");
         var salvage = Flag("--salvage", "Accept damaged or discarded files, and keep what is intact.");
+        var reset = Flag("--reset-time", "Set the store's time back to this machine's clock, after the servers' clocks were ahead.");
         var skip = new Option<string[]>("--skip")
         {
             Description = "Leave out a command that ends or blocks the servers: ENTRY.COMMAND, or an ENTRY that has only one. Repeatable.",
@@ -27,10 +28,10 @@ internal static class RecoverCommandLine
         var address = new AddressOptions();
         var command = new Command(
             "recover",
-            "Makes a new cluster of one server's data, if a majority is lost for good or a command stops all servers. Writes may be lost. "
-            + "The server keeps its address, except for the hosts and ports that are given.")
+            "Makes a new cluster of one server's data, if a majority is lost for good, a command stops all servers or their time is "
+            + "wrong. Writes may be lost. The server keeps its address, except for the hosts and ports that are given.")
         {
-            data, yes, detach, salvage, skip, retries, config, id,
+            data, yes, detach, salvage, reset, skip, retries, config, id,
         };
         command.SetAction((parsed, cancellation) => Task.Run(() =>
         {
@@ -42,6 +43,7 @@ internal static class RecoverCommandLine
             {
                 Detaches = parsed.GetValue(detach),
                 Salvages = parsed.GetValue(salvage),
+                ResetsTime = parsed.GetValue(reset),
                 Skips = Array.ConvertAll(parsed.GetValue(skip) ?? [], SkipTarget.Parse),
                 SkipsRetries = parsed.GetValue(retries),
                 Options = [.. parsed.Tokens.Skip(1).Select(static token => token.Value).Where(word => word != retries.Name)],

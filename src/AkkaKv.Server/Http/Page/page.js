@@ -151,7 +151,7 @@ function showServers(servers, self) {
     } else {
       const { rates } = server;
       cells.push(...[
-        count(highestCommit - server.commit), server.lease ? 'local' : 'via leader', count(server.clients),
+        count(server.lag ?? highestCommit - server.commit), server.lease ? 'local' : 'via leader', count(server.clients),
         rates ? count(rates.commands) : '', bytes(server.data) + (server.dataMax ? ` of ${bytes(server.dataMax)}` : ''),
         bytes(server.process), rates ? `${Math.round(100 * rates.processor)} %` : '',
         `${bytes(server.disk.used)}, ${bytes(server.disk.free)} free`,
