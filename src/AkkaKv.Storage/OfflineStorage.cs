@@ -21,7 +21,7 @@ internal sealed class OfflineStorage : IDisposable
         (_files, _lock) = (files, directoryLock);
         Identity = StorageIdentity.Read(files);
         _snapshots = new SnapshotDirectory(files, createThrottle: null, new DiskReserve(files));
-        _log = LogRecovery.Run(files, Identity.StoreId, isReadOnly: true);
+        _log = LogRecovery.Run(files, Identity.StoreId, reserve: null);
         Values = new OfflineValues(files);
     }
 

@@ -48,7 +48,7 @@ internal sealed class ReplicaStorage : IDisposable
         Snapshots.Preload = options.Preload;
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
-        var recovered = LogRecovery.Run(files, identity.StoreId);
+        var recovered = LogRecovery.Run(files, identity.StoreId, _reserve);
         _notable = recovered.Notable;
         try
         {

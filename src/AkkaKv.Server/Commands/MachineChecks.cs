@@ -65,7 +65,10 @@ internal static partial class MachineChecks
         };
     }
 
-    /// <summary>ZFS reports success for preallocation but reserves nothing, so the file <c>reserve</c> cannot free a full disk.</summary>
+    /// <summary>
+    /// ZFS reports success for preallocation but reserves nothing, so the file <c>reserve</c> cannot free a full disk. On btrfs it can,
+    /// unless a snapshot of the subvolume shares its blocks.
+    /// </summary>
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
@@ -73,6 +76,9 @@ internal static partial class MachineChecks
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")
+            : fileSystem == "btrfs" ? new(
+                Severity.Warning, $"{text}, but btrfs needs free space for every write, even to delete keys",
+                "The server's reserve provides it, unless a btrfs snapshot holds the files. Exclude the directory from snapshots.")
             : new(Severity.Good, text);
     }
 

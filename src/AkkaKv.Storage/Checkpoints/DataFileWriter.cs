@@ -100,11 +100,14 @@ internal sealed class DataFileWriter(DataFileDirectory directory, Action onChunk
     private void Flush()
     {
         if (_file is null) directory.Reserve.RunWithReserve(() => _file = directory.CreateTemporary());
-        directory.Reserve.Write(_file!, Length - _buffer.WrittenCount, _buffer.WrittenSpan);
+        directory.Reserve.RunWithReserve(() =>
+        {
+            _file!.Write(Length - _buffer.WrittenCount, _buffer.WrittenSpan);
+            _file.Sync();
+        });
         Volatile.Write(ref _totalBytes, _totalBytes + _buffer.WrittenCount);
         _hash.Append(_buffer.WrittenSpan);
         _buffer.ResetWrittenCount();
-        _file!.Sync();
         onChunk();
     }
 }

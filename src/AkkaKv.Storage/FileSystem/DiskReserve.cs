@@ -134,20 +134,45 @@ internal sealed class DiskReserve
         }
     }
 
-    /// <summary>Runs a small, repeatable write, using the reserve if the disk is full.</summary>
+    /// <summary>
+    /// Runs a small, repeatable write, using the reserve if the disk is full. If it ends with a sync, it must write all that the sync is to
+    /// make durable, because a failed sync drops the data (rule R13).
+    /// </summary>
+    /// <exception cref="StorageFailureException">The write failed, or the disk is full and the reserve is used up.</exception>
     public void RunWithReserve(Action write)
     {
-        while (true)
+        do
         {
             try
             {
                 write();
                 return;
             }
-            catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease())
+            catch (StorageFailureException exception) when (exception.IsDiskFull)
             {
-                // Space was released. Retry.
+                // Retry with more space.
             }
+        }
+        while (TryRelease());
+
+        lock (_lock)
+        {
+            TryRelease();
+            write();
+        }
+    }
+
+    /// <summary>Like <see cref="RunWithReserve"/>, but returns false if the disk is full and the reserve is used up.</summary>
+    public bool TryRun(Action write)
+    {
+        try
+        {
+            RunWithReserve(write);
+            return true;
+        }
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
+        {
+            return false;
         }
     }
 

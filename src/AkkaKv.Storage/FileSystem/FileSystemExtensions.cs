@@ -2,6 +2,8 @@ namespace AkkaKv.Storage.FileSystem;
 
 internal static class FileSystemExtensions
 {
+    private static readonly byte[] Zeros = new byte[IoThrottle.ChunkBytes];
+
     /// <summary>Returns a file's full path, for error messages.</summary>
     public static string PathOf(this IFileSystem files, string name) => Path.Combine(files.Root, name);
 
@@ -46,6 +48,12 @@ internal static class FileSystemExtensions
         {
             throw new DamagedDataException(path, offset, "the read failed with an I/O error");
         }
+    }
+
+    public static void WriteZeros(this IFile file, long offset, long length)
+    {
+        for (var done = 0L; done < length; done += Zeros.Length)
+            file.Write(offset + done, Zeros.AsSpan(0, (int)Math.Min(Zeros.Length, length - done)));
     }
 
     public static void DeleteIfPresent(this IFileSystem files, string name)

@@ -11,9 +11,11 @@ internal static partial class NativeFile
     public const int Interrupted = 4;
     public const int NoEntry = 2;
     public const int WouldBlock = 11;
+    public const int AccessDenied = 13;
     public const int Invalid = 22;
     public const int TooManyFilesInSystem = 23;
     public const int TooManyFiles = 24;
+    public const int NotImplemented = 38;
     public const int NotSupported = 95;
     public const int NoTerminal = 25;
 
@@ -52,9 +54,9 @@ internal static partial class NativeFile
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
-    /// <summary>Allocates disk blocks. Returns the error number instead of setting errno.</summary>
-    [LibraryImport("libc", EntryPoint = "posix_fallocate")]
-    public static partial int Allocate(SafeFileHandle file, long offset, long length);
+    /// <summary>Allocates disk blocks. Unlike posix_fallocate, it fails where glibc would write to every block instead.</summary>
+    [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
+    public static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     public static partial int SyncData(SafeFileHandle file);

@@ -67,11 +67,16 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
         while (NativeFile.SetLength(handle, length) != 0) NativeFile.ThrowUnlessInterrupted("ftruncate", path);
     }
 
-    /// <summary>Extends the file to <paramref name="length"/> bytes of allocated blocks, if the file system supports that.</summary>
-    public void Allocate(long length)
+    /// <summary>Allocates the blocks of a range, which may extend the file. Returns false if the file system cannot do that.</summary>
+    public bool TryAllocate(long offset, long length)
     {
-        while (NativeFile.Allocate(handle, 0, length) is not (0 or NativeFile.NotSupported or NativeFile.Invalid) and var error)
-            if (error != NativeFile.Interrupted) throw new StorageFailureException("posix_fallocate", path, error);
+        while (NativeFile.Allocate(handle, mode: 0, offset, length) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is NativeFile.NotSupported or NativeFile.NotImplemented or NativeFile.Invalid) return false;
+            NativeFile.ThrowUnlessInterrupted("fallocate", path);
+        }
+
+        return true;
     }
 
     public void Sync()

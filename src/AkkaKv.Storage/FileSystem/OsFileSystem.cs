@@ -12,7 +12,13 @@ internal sealed class OsFileSystem : IFileSystem
 
     private const int TruncateStepBytes = 4 * 1024 * 1024;
 
+    /// <summary>btrfs frees an extent only as a whole, so a file must be allocated in pieces if a truncation is to free space.</summary>
+    private const int AllocationStepBytes = 4 * 1024 * 1024;
+
     private readonly string _root;
+
+    /// <summary>False until the reserve has been allocated from its start, because a copy of the directory may have made it sparse.</summary>
+    private bool _isReserveFilled;
 
     /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
     /// <exception cref="StorageRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
@@ -22,7 +28,7 @@ internal sealed class OsFileSystem : IFileSystem
         try
         {
             Directory.CreateDirectory(_root);
-            SyncPath(Path.GetDirectoryName(_root) ?? _root);
+            SyncParent();
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or StorageFailureException)
         {
@@ -125,7 +131,7 @@ internal sealed class OsFileSystem : IFileSystem
 
         try
         {
-            file.Allocate(bytes);
+            Extend(file, before, bytes);
         }
         catch (StorageFailureException)
         {
@@ -157,6 +163,43 @@ internal sealed class OsFileSystem : IFileSystem
     {
         using var handle = NativeFile.OpenHandle(path, NativeFile.ReadOnly);
         while (NativeFile.SyncAll(handle) != 0) NativeFile.ThrowUnlessInterrupted("fsync", path);
+    }
+
+    /// <summary>
+    /// Makes the directory's own name durable. A parent that may only be traversed cannot be opened for that. Whoever may write to it has
+    /// then created the directory in advance.
+    /// </summary>
+    private void SyncParent()
+    {
+        try
+        {
+            SyncPath(Path.GetDirectoryName(_root) ?? _root);
+        }
+        catch (StorageFailureException failure) when (failure.ErrorNumber == NativeFile.AccessDenied)
+        {
+            SyncPath(_root);
+        }
+    }
+
+    /// <summary>XFS needs free space for the whole range of a call, even for the blocks that the file has already.</summary>
+    private void Extend(OsFile file, long before, long bytes)
+    {
+        // What probably does not fit is requested at once, so that it fails without having filled the disk.
+        var mayFit = !(((IFileSystem)this).FindFreeBytes() < bytes - before);
+        var fillsHoles = mayFit && file.Name == FileNames.Reserve && !_isReserveFilled;
+        var step = mayFit ? AllocationStepBytes : bytes;
+        for (var offset = fillsHoles ? 0 : before; offset < bytes; offset += step)
+        {
+            if (file.TryAllocate(offset, Math.Min(step, bytes - offset))) continue;
+            if (!mayFit) throw new StorageFailureException("fallocate", PathOf(file.Name), StorageFailureException.NoSpace);
+
+            // NFS before 4.2 has no fallocate, and reports a full disk only in a sync.
+            file.WriteZeros(before, bytes - before);
+            file.Sync();
+            break;
+        }
+
+        _isReserveFilled |= fillsHoles;
     }
 
     private OsFile OpenFile(string name) => new(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite));

@@ -18,22 +18,21 @@ internal sealed class LogRecovery
 {
     private readonly IFileSystem _files;
     private readonly StoreId _storage;
-    private readonly bool _isReadOnly;
+    private readonly DiskReserve? _reserve;
     private readonly List<LogSegment> _segments = [];
     private LogReplay? _replay;
     private long _sequence;
     private uint _chain;
 
-    private LogRecovery(IFileSystem files, StoreId storage, bool isReadOnly) =>
-        (_files, _storage, _isReadOnly) = (files, storage, isReadOnly);
+    private LogRecovery(IFileSystem files, StoreId storage, DiskReserve? reserve) =>
+        (_files, _storage, _reserve) = (files, storage, reserve);
 
     /// <summary>Recovers the storage's log.</summary>
     /// <param name="files">The data directory.</param>
     /// <param name="storage">The storage's id.</param>
-    /// <param name="isReadOnly">Inspects the log without rewriting or renaming anything.</param>
+    /// <param name="reserve">The space for rewriting the tail on a full disk; null to inspect the log without changing it.</param>
     /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
-    public static RecoveredLog Run(IFileSystem files, StoreId storage, bool isReadOnly = false) =>
-        new LogRecovery(files, storage, isReadOnly).Run();
+    public static RecoveredLog Run(IFileSystem files, StoreId storage, DiskReserve? reserve) => new LogRecovery(files, storage, reserve).Run();
 
     private RecoveredLog Run()
     {
@@ -63,9 +62,9 @@ internal sealed class LogRecovery
             throw Damage(found.InUse[0].Name, "entries between the snapshot and this segment are missing");
 
         // Nothing on disk has been modified up to this point.
-        if (!_isReadOnly)
+        if (_reserve is not null)
         {
-            MakeTailDurable(scanner, _segments[^1].File);
+            MakeTailDurable(scanner, _segments[^1].File, _reserve);
             FinishRotation(found);
         }
 
@@ -124,14 +123,14 @@ internal sealed class LogRecovery
     /// does not prove that they are durable: they may exist only in the page cache. After a failed fsync the kernel marks such pages clean,
     /// so a sync alone would not write them.
     /// </summary>
-    private static void MakeTailDurable(SegmentScanner scanner, IFile file)
+    private static void MakeTailDurable(SegmentScanner scanner, IFile file, DiskReserve reserve)
     {
         var buffer = new byte[64 * 1024];
         for (var offset = scanner.DurableOffset; offset < scanner.Offset; offset += buffer.Length)
         {
             var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Offset - offset));
             file.Read(offset, chunk);
-            file.Write(offset, chunk);
+            reserve.Write(file, offset, chunk);
         }
 
         Array.Clear(buffer);
@@ -139,7 +138,7 @@ internal sealed class LogRecovery
         while (dirty < scanner.Length)
         {
             var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Length - dirty));
-            file.Write(dirty, chunk);
+            reserve.Write(file, dirty, chunk);
             dirty = scanner.FirstNonZero(dirty + chunk.Length);
         }
 

@@ -29,6 +29,9 @@ internal sealed class BatchBuilder
     /// <summary>True if a block inside the last written batch starts like a batch header, as a client's value can make it do.</summary>
     public bool HasImitation { get; private set; }
 
+    /// <summary>The batch's length on disk.</summary>
+    public int BatchBytes => LogFormat.BatchBytes(Length - LogFormat.BatchHeaderBytes);
+
     /// <summary>The length of the batch so far, including borrowed payloads.</summary>
     private int Length => _length + _borrowedBytes;
 
@@ -77,7 +80,7 @@ internal sealed class BatchBuilder
         Seal(LogRecordKind.Checkpoint, content.Length);
     }
 
-    /// <summary>Adds the header, pads the batch with zeros to a block boundary, and writes it without syncing.</summary>
+    /// <summary>Adds the header, pads the batch with zeros to a block boundary, and writes it without syncing. It can be repeated.</summary>
     /// <param name="file">The segment file.</param>
     /// <param name="fileBytes">The file's length.</param>
     /// <param name="checksum">The header's checksum, which is the next batch's chain value.</param>
@@ -89,7 +92,6 @@ internal sealed class BatchBuilder
         var padding = (int)(EndOfWrite(file.PageBytes, fileBytes, header.Bytes) - _offset) - Length;
         Grow(_length + padding);
         _buffer.AsSpan(_length, padding).Clear();
-        _length += padding;
 
         HasImitation = false;
         var (from, offset) = (0, _offset);
@@ -102,10 +104,12 @@ internal sealed class BatchBuilder
             from = payload.Offset;
         }
 
-        WritePart(file, offset, _buffer.AsSpan(from, _length - from));
-        _borrowed.Clear();
+        WritePart(file, offset, _buffer.AsSpan(from, _length + padding - from));
         return header.Bytes;
     }
+
+    /// <summary>Lets go of the borrowed payloads, once the batch will not be written again.</summary>
+    public void Release() => _borrowed.Clear();
 
     /// <summary>The first write to a page fills all of it, so that the kernel need not read the rest from disk.</summary>
     private long EndOfWrite(int pageBytes, long fileBytes, int batchBytes)

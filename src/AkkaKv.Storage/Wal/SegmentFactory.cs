@@ -17,7 +17,7 @@ internal interface ISegmentSource : IDisposable
 
 /// <summary>
 /// Supplies segments on the caller's thread, from the reserve's spares if there are any. A new segment is zero-filled and synced before it
-/// gets its name, so every segment file has its full length and later writes to it cannot run out of space.
+/// gets its name, so every segment has its full length. Later writes to it need space only if the file system copies on write.
 /// </summary>
 /// <remarks>
 /// Zero-filling gives lower fdatasync latency than fallocate, which leaves blocks marked as unwritten (so each first write still updates
@@ -34,8 +34,6 @@ internal sealed class SegmentFactory(
 {
     /// <summary>The smallest segment size, which fits the header, the reserved tail and a few records.</summary>
     public const int SegmentBytesMin = 16 * 1024;
-
-    private static readonly byte[] Zeroes = new byte[IoThrottle.ChunkBytes];
 
     private bool _hasNext = hasNext;
 
@@ -102,8 +100,11 @@ internal sealed class SegmentFactory(
                 for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
                 {
                     if (isWriterWaiting() && TryReserve(file)) break;
-                    reserve.Write(file, offset, Zeroes.AsSpan(0, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset)));
-                    file.Sync();
+                    reserve.RunWithReserve(() =>
+                    {
+                        file.WriteZeros(offset, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset));
+                        file.Sync();
+                    });
                     throttle.Pause();
                 }
             }

@@ -20,9 +20,10 @@ internal readonly record struct LogSummary(int Segments, long Bytes, LogIndex? F
 /// documented as callable from any thread.
 /// </summary>
 /// <remarks>
-/// A full disk can only prevent the creation of a segment, never interrupt a write. The last <see cref="StorageOptions.ReserveBytes"/> of
+/// On most file systems, a full disk can only prevent the creation of a segment. The last <see cref="StorageOptions.ReserveBytes"/> of
 /// each segment are reserved for promises, truncations and barriers, so the cluster can still elect a leader and serve reads on a full
-/// disk.
+/// disk. A file system that copies on write needs space for every write. That comes from the <see cref="DiskReserve"/>, and each attempt
+/// writes all its bytes again, because a failed sync has dropped them (rule R13).
 /// </remarks>
 internal sealed class WriteAheadLog : IDisposable, ILogView
 {
@@ -34,6 +35,13 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private readonly SnapshotDirectory _snapshots;
     private readonly BatchBuilder _builder = new();
     private readonly List<long> _recordOffsets = [];
+
+    /// <summary>Repeatable steps that must succeed before the next batch. They remain only while the disk and the reserve are full.</summary>
+    private readonly Queue<Action> _owed = new();
+
+    /// <summary>Makes the built batch durable. It is a field, so that a batch allocates nothing.</summary>
+    private readonly Action _writeBuilt;
+
     private readonly int _reserveBytes;
     private readonly int _batchBytes;
     private long _offset;
@@ -42,6 +50,9 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private uint _chain;
     private LogAddress _durable;
     private bool _failed;
+
+    /// <summary>The file of the last rotation, which is still open if the disk has had no space for its header.</summary>
+    private IFile? _begun;
 
     /// <summary>What becomes the current segment's <see cref="LogSegment.IsReusable"/>. An earlier run's segments never are.</summary>
     private bool _isReusable;
@@ -55,6 +66,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         _content = recovered.Content;
         _segments = [.. recovered.Segments];
         Current = _segments[^1];
+        _writeBuilt = () => WriteAndSync(Current, new LogTail(_offset, _sequence, _chain));
         _reserveBytes = options.ReserveBytes;
         _batchBytes = Math.Min(BatchBytesTarget, options.SegmentBytes / 4);
         (_offset, _sequence, _chain) = recovered.Tail;
@@ -111,6 +123,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     {
         Invariant.Holds(!_failed);
         Invariant.Holds(!records.IsEmpty);
+        if (!TryRunOwedSteps()) return 0;
         var plan = Plan(records);
         if (!Fits(plan))
         {
@@ -127,10 +140,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
         // ReplicaStorage.Open validates the segment size, so every batch must fit in a new segment.
         Invariant.Holds(Fits(plan));
-        _failed = true; // Stays set if the write throws.
-        WriteBatch(records, plan);
-        _failed = false;
-        return plan.Count;
+        return TryWriteBatch(records, plan) ? plan.Count : 0;
     }
 
     /// <summary>Returns the size of the log after an entry, possibly slightly overestimated. Callable from any thread.</summary>
@@ -149,17 +159,11 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     internal void Start()
     {
         // A crash may have interrupted the last rotation, and earlier releases write no such marker.
-        if (_segments is [.., var previous, _]) MarkContinued(previous);
+        if (_segments is [.., var previous, _]) _owed.Enqueue(() => MarkContinued(previous));
         _source.Prepare();
-        if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
+        if (!TryWriteControlRecord(sizeof(long), () => _builder.AddStart(_content.Incarnation + 1)))
             throw new StorageFailureException("pwrite", _files.Root, StorageFailureException.NoSpace);
-
-        _failed = true;
-        BeginBatch();
-        _builder.AddStart(_content.Incarnation + 1);
-        FinishBatch();
         _content.Start(_content.Incarnation + 1);
-        _failed = false;
     }
 
     /// <summary>Records that a durable local snapshot ends at <paramref name="position"/>, so that recovery starts from it.</summary>
@@ -167,14 +171,8 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     public bool TryCheckpoint(LogPosition position)
     {
         Invariant.Holds(!_failed);
-        if (!TryEnsureSpace(BatchPlan.ForControlRecord(LogRecord.PositionBytes))) return false;
-
-        _failed = true;
-        BeginBatch();
-        _builder.AddCheckpoint(position);
-        FinishBatch();
+        if (!TryWriteControlRecord(LogRecord.PositionBytes, () => _builder.AddCheckpoint(position))) return false;
         _content.Checkpoint(position);
-        _failed = false;
         return true;
     }
 
@@ -185,8 +183,17 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     public void MarkDurable()
     {
         Invariant.Holds(!_failed);
+        if (_owed.Count > 0) return;
         _failed = true;
-        WriteMarker();
+        try
+        {
+            WriteMarker();
+        }
+        catch (StorageFailureException failure) when (failure.IsDiskFull)
+        {
+            // Nothing depends on the marker, so it gets no space from the reserve.
+        }
+
         _failed = false;
     }
 
@@ -238,6 +245,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     public void Dispose()
     {
         _source.Dispose();
+        _begun?.Dispose();
         lock (_segmentsLock)
             foreach (var segment in _segments) segment.File.Dispose();
     }
@@ -315,7 +323,23 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         return new BatchPlan(count, bytes, HasEntries: false, WithoutEntries: true, NeedsSegment: false);
     }
 
-    private bool TryEnsureSpace(BatchPlan plan) => Fits(plan) || TryBeginSegment();
+    private bool TryEnsureSpace(BatchPlan plan) => TryRunOwedSteps() && (Fits(plan) || TryBeginSegment());
+
+    private bool TryRunOwedSteps()
+    {
+        _failed = true; // Stays set if a step throws.
+        while (_owed.TryPeek(out var step) && _snapshots.Reserve.TryRun(step)) _owed.Dequeue();
+        _failed = false;
+        return _owed.Count == 0;
+    }
+
+    private bool TryWriteControlRecord(int contentBytes, Action add)
+    {
+        if (!TryEnsureSpace(BatchPlan.ForControlRecord(contentBytes))) return false;
+        BeginBatch();
+        add();
+        return TryFinishBatch();
+    }
 
     private bool Fits(BatchPlan plan)
     {
@@ -332,7 +356,6 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     {
         if (_source.Take() is not { } file) return false;
 
-        _failed = true;
         var number = Current.Number + 1;
         var segment = new LogSegment(number, file, file.Length, _content.Last, LogFormat.Seed(_content.StoreId, number))
         {
@@ -341,49 +364,69 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         if (Current.IsReused && !segment.IsReused)
         {
             // If the next header is torn, recovery takes anything but zeros or a marker after this segment's end for a corrupt batch.
-            WriteMarker();
-            Current.File.Sync();
+            _owed.Enqueue(() =>
+            {
+                WriteMarker();
+                Current.File.Sync();
+            });
         }
 
-        WriteSegmentHeader(segment);
-        ActivateSegment(segment);
-        _source.Prepare();
-        _failed = false;
-        return true;
+        _owed.Enqueue(() => WriteSegmentHeader(segment));
+        _owed.Enqueue(() => _files.Rename(file.Name, FileNames.Segment(segment.First))); // The directory may need another block.
+        _owed.Enqueue(() => SyncName(segment));
+        if (segment.First > Current.First) _owed.Enqueue(() => MarkContinued(Current)); // Any other predecessor has its marker already.
+        _owed.Enqueue(() => RunOnce(() => ActivateSegment(segment)));
+        _begun = file;
+        return TryRunOwedSteps();
     }
 
     private void WriteSegmentHeader(LogSegment segment)
     {
         LogAddress previous = default;
+        var (sequence, chain) = (_sequence, _chain);
         lock (_segmentsLock)
         {
             _segments[^1] = Current = Current with { Tail = new LogTail(_offset, _sequence, _chain), IsReusable = _isReusable };
             if (_segments.FindLast(other => other.First < segment.First) is { } predecessor)
             {
                 previous = new LogAddress(predecessor.Number, predecessor.Tail.Offset);
-                (_sequence, _chain) = (predecessor.Tail.Sequence, predecessor.Tail.Chain);
+                (sequence, chain) = (predecessor.Tail.Sequence, predecessor.Tail.Chain);
             }
         }
 
-        (_offset, _isReusable) = (0, true);
-        _builder.Begin(segment.Seed, _offset);
+        _builder.Begin(segment.Seed, offset: 0);
         _builder.AddSegmentHeader(_content.CreateHeader(segment.Length, previous));
-        FinishBatch(segment);
+        WriteAndSync(segment, new LogTail(0, sequence, chain));
+        _isReusable = true;
+        segment.File.Dispose();
     }
 
     /// <summary>
-    /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. Recovery also finds a new
-    /// segment under its old name, so the directory need not be synced until the next one is prepared. But it would delete a reused
-    /// one, and it accepts a new one only beside the segment with the preceding number, which may be superseded.
+    /// Recovery also finds a new segment under its old name, so the directory need not be synced until the next one is prepared. But it
+    /// would delete a reused one, and it accepts a new one only beside the segment with the preceding number, which may be superseded.
     /// </summary>
+    private void SyncName(LogSegment segment)
+    {
+        if (segment.IsReused || segment.First < Current.First) RunOnce(_files.SyncDirectory);
+    }
+
+    /// <summary>Runs a step that must not be repeated, so that even a lack of space is a failure of the disk.</summary>
+    private static void RunOnce(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (StorageFailureException failure) when (failure.IsDiskFull)
+        {
+            throw new StorageFailureException(failure.Message, failure);
+        }
+    }
+
+    /// <summary>Adds a segment with a durable header and its final name to the log, and deletes the segments it supersedes.</summary>
     private void ActivateSegment(LogSegment segment)
     {
-        var name = FileNames.Segment(segment.First);
-        segment.File.Dispose();
-        _snapshots.Reserve.RunWithReserve(() => _files.Rename(segment.File.Name, name)); // The directory may need another block.
-        if (segment.IsReused || segment.First < Current.First) _files.SyncDirectory();
-        if (segment.First > Current.First) MarkContinued(Current); // Any other predecessor has its marker already.
-        var named = segment with { File = _files.Open(name) };
+        var named = segment with { File = _files.Open(FileNames.Segment(segment.First)) };
 
         List<LogSegment> superseded;
         lock (_segmentsLock)
@@ -399,9 +442,11 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
             other.File.Dispose();
             if (other.First != segment.First) _files.Delete(FileNames.Segment(other.First));
         }
+
+        _source.Prepare();
     }
 
-    private void WriteBatch(ReadOnlySpan<DurableRecord> records, BatchPlan plan)
+    private bool TryWriteBatch(ReadOnlySpan<DurableRecord> records, BatchPlan plan)
     {
         BeginBatch();
         _recordOffsets.Clear();
@@ -415,28 +460,47 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         }
 
         var batch = new LogAddress(Current.Number, _offset);
-        if (_recordOffsets.Count > 0) FinishBatch();
+        if (_recordOffsets.Count > 0 && !TryFinishBatch()) return false;
         var written = 0;
         foreach (ref readonly var record in records[..plan.Count])
         {
             if (plan.Skips(record, last)) continue;
             _content.Apply(record, batch, _recordOffsets[written++]);
         }
+
+        return true;
     }
 
     private void BeginBatch() => _builder.Begin(Current.Seed, _offset);
 
-    private void FinishBatch() => FinishBatch(Current);
-
-    private void FinishBatch(LogSegment segment)
+    /// <returns>False if the disk is full and the reserve is used up. The batch is then not part of the log.</returns>
+    private bool TryFinishBatch()
     {
-        var bytes = _builder.Write(segment.File, segment.Length, _sequence, _durable, _chain, out var checksum);
-        _isReusable &= !_builder.HasImitation;
+        _failed = true; // Stays set if the write throws.
+        var isWritten = _snapshots.Reserve.TryRun(_writeBuilt);
+        _failed = false;
+        if (isWritten) return true;
+
+        // The next batch may be shorter, and recovery must not find the rest of this one behind it.
+        var bytes = _builder.BatchBytes;
+        _builder.Release();
+        _owed.Enqueue(() =>
+        {
+            Current.File.WriteZeros(_offset, bytes);
+            Current.File.Sync();
+        });
+        return false;
+    }
+
+    /// <summary>Makes the built batch durable. A failure changes nothing in memory, so the call can be repeated.</summary>
+    private void WriteAndSync(LogSegment segment, LogTail at)
+    {
+        var bytes = _builder.Write(segment.File, segment.Length, at.Sequence, _durable, at.Chain, out var checksum);
         segment.File.Sync();
-        _offset += bytes;
+        _builder.Release();
+        _isReusable &= !_builder.HasImitation;
+        (_offset, _sequence, _chain) = (at.Offset + bytes, at.Sequence + 1, checksum);
         Volatile.Write(ref _written, _written + bytes);
-        _sequence++;
-        _chain = checksum;
         _durable = new LogAddress(segment.Number, _offset);
     }
 }

@@ -7,7 +7,7 @@ internal sealed class SmallDisk : IDisposable
 
     private SmallDisk(string file) => _file = file;
 
-    /// <summary>Fills the file system that contains the directory. Use only on a small tmpfs.</summary>
+    /// <summary>Fills the file system that contains the directory. Use only on a small one.</summary>
     public static SmallDisk Fill(string directory)
     {
         var disk = new SmallDisk(Path.Combine(directory, "filler"));

@@ -2,7 +2,7 @@ namespace AkkaKv.Faults.Tests.Processes;
 
 /// <summary>The options of a <see cref="FaultCluster"/>.</summary>
 /// <param name="Network">Whether each server gets its own network namespace, if the machine allows it.</param>
-/// <param name="SmallDisks">The number of servers, counted from the last, that get a small tmpfs, if the machine allows it.</param>
+/// <param name="SmallDisks">The number of servers, counted from the last, that get a small disk, if the machine allows it.</param>
 /// <param name="Setting">An extra line for the servers' configuration.</param>
 /// <param name="IsMixed">Whether the first server simulates the next version.</param>
 internal sealed record FaultClusterOptions(bool Network = false, int SmallDisks = 0, string Setting = "", bool IsMixed = false);
@@ -18,13 +18,13 @@ internal sealed class FaultCluster : ProcessCluster
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Enough for a few log segments and a snapshot, and small enough to fill quickly.</summary>
-    private const string DiskSize = "size=96m";
+    private const int DiskMebibytes = 96;
 
     /// <summary>A small disk must hold one or two quarantined stores besides the active one.</summary>
     private const string SmallStorage = "log-kept = 8MiB, snapshot-after = 4MiB";
 
     private readonly Lock _cleaning = new();
-    private readonly List<string> _mounts = [];
+    private readonly List<MountedDisk> _mounts = [];
     private bool _isClean;
 
     private FaultCluster(FaultClusterOptions options, TestNetwork? network, string reason)
@@ -113,7 +113,7 @@ internal sealed class FaultCluster : ProcessCluster
             foreach (var server in Servers)
                 server.Kill();
             foreach (var mount in _mounts)
-                ChildProcess.TryRun("umount", mount);
+                mount.Dispose();
             Network?.Dispose();
             base.Dispose();
         }
@@ -125,12 +125,9 @@ internal sealed class FaultCluster : ProcessCluster
     {
         foreach (var server in servers)
         {
-            var (succeeded, output) = Environment.IsPrivilegedProcess
-                ? ChildProcess.TryRun("mount", "-t", "tmpfs", "-o", DiskSize, "tmpfs", server.DataDirectory)
-                : (false, "mounting needs root");
-            if (!succeeded)
-                return output.Trim();
-            _mounts.Add(server.DataDirectory);
+            if (MountedDisk.TryMount(server.DataDirectory, MountedDisk.FileSystemUnderTest, DiskMebibytes, out var reason) is not { } disk)
+                return reason;
+            _mounts.Add(disk);
         }
 
         return "";

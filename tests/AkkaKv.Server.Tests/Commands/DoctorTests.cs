@@ -47,7 +47,8 @@ public sealed class DoctorTests
     [Theory]
     [InlineData("ext4", "good")]
     [InlineData("zfs", "warning")]
-    public void Doctor_warns_that_the_reserve_holds_no_space_on_ZFS(string fileSystem, string severity) =>
+    [InlineData("btrfs", "warning")]
+    public void Doctor_warns_where_the_reserve_may_hold_no_space(string fileSystem, string severity) =>
         Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 1L << 40, fileSystem)}", StringComparison.Ordinal);
 
     [Fact]

@@ -17,6 +17,10 @@ internal sealed class SimulatedFile
 
     public long Length => Math.Max(Content.Length, PreallocatedBytes);
 
+    /// <summary>The size of the dirty sectors that have durable content already.</summary>
+    public long OverwrittenBytes =>
+        _isTruncationPending ? 0 : (long)SectorBytes * _dirty.Count(sector => sector < _durable.Length / SectorBytes);
+
     public void Set(byte[] content)
     {
         Content.Set(content);

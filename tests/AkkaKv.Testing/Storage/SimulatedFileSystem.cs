@@ -54,6 +54,18 @@ public enum PowerLoss
     KeepsSome,
 }
 
+/// <summary>Whether overwriting needs free space, until the old blocks are freed, and which call reports that it is missing.</summary>
+public enum CopyOnWrite
+{
+    None,
+
+    /// <summary>The write fails without an effect, as on btrfs.</summary>
+    FailsWrite,
+
+    /// <summary>The write reaches the page cache, and the sync fails and drops it.</summary>
+    FailsSync,
+}
+
 /// <summary>Thrown by the call in which the simulated process dies, and by every call until it is restarted.</summary>
 public sealed class SimulatedCrashException : Exception
 {
@@ -102,6 +114,11 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     /// <summary>The maximum total size of all files.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
+
+    public CopyOnWrite CopyOnWrite { get; set; }
+
+    /// <summary>The number of calls that have failed because of <see cref="CopyOnWrite"/>.</summary>
+    public int FailedCopies { get; private set; }
 
     /// <summary>See <see cref="IFile.PageBytes"/>.</summary>
     public int PageBytes { get; init; } = 1;
@@ -353,6 +370,14 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
             throw new StorageFailureException("pwrite", Root, NoSpace);
     }
 
+    private void CheckSpaceForCopy(SimulatedFile file, CopyOnWrite mode, long bytes)
+    {
+        if (CopyOnWrite != mode || bytes <= 0 || bytes <= CapacityBytes - UsedBytes) return;
+        FailedCopies++;
+        if (mode == CopyOnWrite.FailsSync) file.FailSync();
+        throw new StorageFailureException(mode == CopyOnWrite.FailsSync ? "fdatasync" : "pwrite", Root, NoSpace);
+    }
+
     private sealed class SimulatedLock(SimulatedFileSystem disk, int generation) : IDisposable
     {
         public void Dispose()
@@ -393,12 +418,21 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
                 () =>
                 {
                     disk.CheckCapacity(Checked(), offset + bytes.Length);
+                    disk.CheckSpaceForCopy(file, CopyOnWrite.FailsWrite, Math.Min(bytes.Length, file.Content.Length - offset));
                     return file.Write(offset, bytes);
                 },
                 () => file.Write(offset, bytes.AsSpan(0, bytes.Length / 2)));
         }
 
-        public void Sync() => disk.Execute(FileCall.Sync, name, () => Checked().Sync(), file.FailSync);
+        public void Sync() => disk.Execute(
+            FileCall.Sync,
+            name,
+            () =>
+            {
+                disk.CheckSpaceForCopy(Checked(), CopyOnWrite.FailsSync, file.OverwrittenBytes);
+                return file.Sync();
+            },
+            file.FailSync);
 
         public void Dispose() => _isClosed = true;
 
