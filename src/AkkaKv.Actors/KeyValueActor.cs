@@ -140,8 +140,8 @@ internal sealed class KeyValueActor : ReplicationShell
             case KillScripts kill:
                 replica.Kill(kill);
                 return true;
-            case CompactLog:
-                _own!.Compact(replica.State.AppliedIndex);
+            case CompactLog compaction:
+                _own!.Compact(replica.State.AppliedIndex, compaction.Requests);
                 return true;
             case ChangeMembers change:
                 replica.ChangeMembers(change);
@@ -214,6 +214,9 @@ internal sealed class KeyValueActor : ReplicationShell
                 break;
             case Claim claim:
                 _earlyClaim = claim;
+                break;
+            case CompactLog compaction:
+                compaction.Requests.Complete(compaction.Requests.Requested); // Nothing is applied beyond the snapshot.
                 break;
             case Stop:
                 _stopped = true;

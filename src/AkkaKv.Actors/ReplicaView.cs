@@ -132,6 +132,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     internal void Set(Replica replica, LogWriter writer, StorageMeter storage)
     {
         _isDraining = false;
+        _history = _history with { CheckpointStartTime = 0 }; // The previous replica may have stopped during a checkpoint.
         _writer = writer;
         _storage = storage;
         _replica = replica;

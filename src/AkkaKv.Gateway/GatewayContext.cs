@@ -136,6 +136,9 @@ internal sealed class GatewayContext
 
     public BackupService Backups { get; }
 
+    /// <summary>The requests of BGREWRITEAOF.</summary>
+    public RequestCounter Compactions { get; } = new();
+
     public SearchService Search { get; }
 
     public SentinelService Sentinel { get; }

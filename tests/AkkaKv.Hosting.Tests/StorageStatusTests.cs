@@ -71,6 +71,27 @@ public sealed class StorageStatusTests
         Assert.Equal((0, 0), store.ReadStatistics().Storage.Load);
     }
 
+    [Fact]
+    public async Task Rewrite_is_in_progress_from_its_reply_until_the_snapshot_is_current()
+    {
+        await using var server = await EmbeddedServers.StartTestServerAsync();
+        var store = server.Store;
+        await WriteAsync(store, keys: 200);
+        var (written, info) = (store.View.State.AppliedIndex.Value, "");
+
+        await store.ExecuteAsync("BGREWRITEAOF", []);
+        do info = await InfoAsync(store);
+        while (FieldOf(info, "aof_rewrite_in_progress") == 1);
+
+        Assert.InRange(FieldOf(info, "checkpoint_last_index"), written, long.MaxValue);
+        Assert.Equal(1, FieldOf(info, "aof_rewrites"));
+        Assert.Equal(200, FieldOf(info, "aof_base_size") / ValueBytes);
+        Assert.Contains("aof_current_rewrite_time_sec:-1\r\naof_last_bgrewrite_status:ok", info, StringComparison.Ordinal);
+    }
+
+    private static long FieldOf(string info, string field) =>
+        long.Parse(Regex.Match(info, $@"\n{field}:(\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
+
     private static FileInfo[] DataFilesOf(KeyValueStore store) => new DirectoryInfo(store.Options.DataDirectory).GetFiles("data-*.kv");
 
     private static Task WriteAsync(KeyValueStore store, int keys) =>
@@ -88,7 +109,7 @@ public sealed class StorageStatusTests
     /// <summary>Returns the value on which a metric and a field of INFO agree.</summary>
     private static async Task<long> ReadAsync(KeyValueStore store, string metric, string field)
     {
-        var value = long.Parse(Regex.Match(await InfoAsync(store), $@"\n{field}:(\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
+        var value = FieldOf(await InfoAsync(store), field);
         Assert.Equal(value, (long)Figure.All.Single(figure => figure.Name == $"akkakv.{metric}").Read(store.ReadStatistics()));
         return value;
     }

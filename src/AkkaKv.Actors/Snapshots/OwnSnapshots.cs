@@ -35,8 +35,8 @@ internal sealed class OwnSnapshots(
     /// <summary>The last transfer to each server.</summary>
     private readonly Dictionary<ReplicaId, SnapshotTransfer> _lastTransfers = [];
 
-    /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
-    private LogIndex? _compactAt;
+    /// <summary>The entry that a snapshot must cover for some requests of <see cref="CompactLog"/>; null if none is awaited.</summary>
+    private (LogIndex UpTo, RequestCounter Requests, long Count)? _compaction;
 
     /// <summary>A start verifies no cold value, and a server may be restarted more often than once per interval.</summary>
     private Instant _scrubAt = options.Clock.Now + (options.ScrubInterval / RetryDivisor);
@@ -89,9 +89,9 @@ internal sealed class OwnSnapshots(
     }
 
     /// <summary>Has a snapshot cover an entry, and logs when one does.</summary>
-    public void Compact(LogIndex upTo)
+    public void Compact(LogIndex upTo, RequestCounter requests)
     {
-        _compactAt = upTo;
+        _compaction = (upTo, requests, requests.Requested);
         triggers.OnCompactionRequested();
         if (storage.Log.Base.Index < upTo)
             schedule.OnRequested();
@@ -102,9 +102,10 @@ internal sealed class OwnSnapshots(
     public void ReportCompaction()
     {
         var covered = storage.Log.Base.Index;
-        if (_compactAt is not { } wanted || covered < wanted)
+        if (_compaction is not var (upTo, requests, count) || covered < upTo)
             return;
-        _compactAt = null;
+        _compaction = null;
+        requests.Complete(count);
         log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
     }
 
@@ -166,6 +167,7 @@ internal sealed class OwnSnapshots(
     {
         schedule.OnStarted();
         var started = options.Clock.Now;
+        options.View.History = options.View.History with { CheckpointStartTime = options.View.UnixMicroseconds / 1000 };
         var checkpoint = storage.Checkpoints.Begin(replica.State);
         if (replica.AwaitsNextSnapshot)
             log.Warning("Large changes have interrupted the last snapshots, so writes wait until this one is written");
@@ -205,6 +207,9 @@ internal sealed class OwnSnapshots(
         var (history, written) = (options.View.History, length - checkpoint.KeptBytes);
         options.View.History = history with
         {
+            Checkpoints = history.Checkpoints + 1,
+            CheckpointStartTime = 0,
+            HasCheckpointFailed = false,
             CheckpointTime = options.View.UnixMicroseconds / 1000,
             CheckpointDuration = options.Clock.Now - started,
             CheckpointBytes = written,
@@ -217,7 +222,7 @@ internal sealed class OwnSnapshots(
         log.Warning("Could not write a snapshot: {0}", failure.Message);
         if (failure is ColdValueException)
             schedule.OnRequested();
-        schedule.OnFailed();
+        RecordFailure();
     }
 
     private void OnUnreadable(Exception failure)
@@ -226,6 +231,12 @@ internal sealed class OwnSnapshots(
             "A new snapshot did not read back correctly, and was discarded. The previous one and the whole log after it are kept, "
             + "so the log grows until a snapshot succeeds. {0}", failure.Message);
         options.View.IsSnapshotUnreadable = true;
+        RecordFailure();
+    }
+
+    private void RecordFailure()
+    {
+        options.View.History = options.View.History with { CheckpointStartTime = 0, HasCheckpointFailed = true };
         schedule.OnFailed();
     }
 

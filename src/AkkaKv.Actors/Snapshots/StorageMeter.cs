@@ -16,6 +16,9 @@ internal sealed class StorageMeter(ReplicaStorage storage, LogIndex replayedAfte
         var hasFigures = storage.Snapshots.Preload.HasTiering || damagedValues > 0;
         return status with
         {
+            SnapshotIndex = storage.Log.Base.Index,
+            SnapshotBytes = size.Bytes,
+            LogBytes = storage.Log.BytesAfter(storage.Log.Base.Index),
             DataFiles = size.DataFiles,
             DataFileBytes = size.DataFileBytes,
             DeadBytes = state.IsMetadataOnly ? 0 : Math.Clamp(size.DataFileBytes - LiveBytesOf(state), 0, size.DataFileBytes),

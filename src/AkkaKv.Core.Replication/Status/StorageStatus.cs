@@ -8,6 +8,15 @@ internal sealed record StorageStatus
     /// <summary>Null without tiering or damaged values, and until the server has loaded its keys.</summary>
     public TieringStatus? Tiering { get; init; }
 
+    /// <summary>The number of checkpoints that this process has written.</summary>
+    public long Checkpoints { get; init; }
+
+    /// <summary>When the checkpoint began that is being written; 0 if none is.</summary>
+    public long CheckpointStartTime { get; init; }
+
+    /// <summary>True from a failed checkpoint until one succeeds.</summary>
+    public bool HasCheckpointFailed { get; init; }
+
     /// <summary>When the last checkpoint was complete.</summary>
     public long CheckpointTime { get; init; }
 
@@ -18,6 +27,15 @@ internal sealed record StorageStatus
 
     /// <summary>What all successful checkpoints of this process have written.</summary>
     public long WrittenBytes { get; init; }
+
+    /// <summary>The last entry of the current snapshot. <see cref="ReplicaStatus.Snapshot"/> follows within a heartbeat.</summary>
+    public LogIndex SnapshotIndex { get; init; }
+
+    /// <summary>The size of the current snapshot, with its data files.</summary>
+    public long SnapshotBytes { get; init; }
+
+    /// <summary>The size of the log after the current snapshot.</summary>
+    public long LogBytes { get; init; }
 
     /// <summary>The number of data files in the current snapshot.</summary>
     public int DataFiles { get; init; }

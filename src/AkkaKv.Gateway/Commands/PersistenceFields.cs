@@ -5,12 +5,17 @@ using static AkkaKv.Gateway.Commands.InfoCommand;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>The persistence section of INFO.</summary>
+/// <summary>
+/// The persistence section of INFO. The log and the snapshot stand for Redis's append-only file and its base, and a checkpoint for a
+/// rewrite. Nothing stands for a save, because acknowledged writes are already on disk.
+/// </summary>
 internal static class PersistenceFields
 {
     public static void Write(GatewayContext gateway, StringBuilder text)
     {
-        var status = gateway.View.Status;
+        // Read the request first, so that the other fields are no older than its end.
+        var isRequested = gateway.Compactions.IsPending;
+        var (status, storage) = (gateway.View.Status, gateway.View.ReadStorage());
         Field(text, "loading", status.Ready ? 0 : 1);
         Field(text, "async_loading", 0);
         var saved = Math.Max(status.Snapshot.Value, gateway.Backups.SavedIndex);
@@ -18,13 +23,30 @@ internal static class PersistenceFields
         Field(text, "rdb_bgsave_in_progress", 0);
         Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
         Field(text, "rdb_last_bgsave_status", status.IsSnapshotUnreadable ? "err" : "ok");
+        Field(text, "rdb_last_bgsave_time_sec", -1);
+        Field(text, "rdb_current_bgsave_time_sec", -1);
+        Field(text, "rdb_saves", 0);
         Field(text, "aof_enabled", 1);
-        Field(text, "aof_rewrite_in_progress", 0);
-        Field(text, "aof_rewrite_scheduled", 0);
-        Field(text, "aof_last_bgrewrite_status", "ok");
+        Rewrites(isRequested, gateway.View.UnixMicroseconds / 1000, storage, text);
         Field(text, "aof_last_write_status", status.Room <= DiskRoom.Short ? "err" : "ok"); // The disk is full.
-        Field(text, "checkpoint_last_index", status.Snapshot.Value);
-        Storage(gateway.View.ReadStorage(), text);
+        Field(text, "aof_current_size", storage.SnapshotBytes + storage.LogBytes);
+        Field(text, "aof_base_size", storage.SnapshotBytes);
+        Field(text, "aof_delayed_fsync", 0); // No write is acknowledged before its sync.
+        Field(text, "checkpoint_last_index", Math.Max(status.Snapshot.Value, storage.SnapshotIndex.Value));
+        Storage(storage, text);
+    }
+
+    /// <summary>A requested rewrite is in progress from its reply on, because many scripts do not look for a scheduled one.</summary>
+    private static void Rewrites(bool isRequested, long now, StorageStatus storage, StringBuilder text)
+    {
+        var isWriting = storage.CheckpointStartTime != 0;
+        Field(text, "aof_rewrite_in_progress", isRequested || isWriting ? 1 : 0);
+        Field(text, "aof_rewrite_scheduled", 0);
+        Field(text, "aof_last_rewrite_time_sec", storage.Checkpoints == 0 ? -1 : (long)storage.CheckpointDuration.TotalSeconds);
+        var seconds = isWriting ? Math.Max(0, now - storage.CheckpointStartTime) / 1000 : isRequested ? 0 : -1;
+        Field(text, "aof_current_rewrite_time_sec", seconds);
+        Field(text, "aof_last_bgrewrite_status", storage.HasCheckpointFailed ? "err" : "ok");
+        Field(text, "aof_rewrites", storage.Checkpoints);
     }
 
     private static void Storage(StorageStatus storage, StringBuilder text)

@@ -96,7 +96,8 @@ internal static class ServerCommands
 
     private static void Compact(CommandContext context, RequestArguments arguments)
     {
-        context.Gateway.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
+        context.Gateway.Compactions.Add();
+        context.Gateway.KeyValue.Tell(new CompactLog(context.Gateway.Compactions), ActorRefs.NoSender);
         context.Replies.SimpleString("Background append only file rewriting started"u8);
     }
 

@@ -58,7 +58,7 @@ public sealed class SmallDiskTests
         foreach (var server in servers.All.Remove(small))
         {
             await Wait.UntilAsync(() => server.View.State.AppliedIndex >= filledAt, "the server has all keys");
-            server.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
+            server.KeyValue.Tell(new CompactLog(new RequestCounter()), ActorRefs.NoSender);
             await Wait.UntilAsync(() => server.View.Status.Snapshot >= filledAt, "the snapshot has all keys");
         }
 
