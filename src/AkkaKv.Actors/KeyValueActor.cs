@@ -34,6 +34,7 @@ internal sealed class KeyValueActor : ReplicationShell
     private OwnSnapshots? _own;
     private SnapshotTransfer? _lastRejectedTransfer;
     private IActorRef? _stopRequester;
+    private DiskRoom _room = DiskRoom.Enough;
     private bool _stopped;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
@@ -84,6 +85,8 @@ internal sealed class KeyValueActor : ReplicationShell
     protected override void PostStop()
     {
         Options.View.Clear();
+        if (_writer is not null)
+            Options.Storage.Watch?.Stop(); // The writer may be waiting for lost files.
         _writer?.Dispose();
         Options.Replication.Heap.Report(HeapShare.OldVersions, 0); // The readers of this state are never measured again.
     }
@@ -159,9 +162,10 @@ internal sealed class KeyValueActor : ReplicationShell
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
             case DiskSpaceChanged change:
-                NoticeLog.WriteDiskSpace(Log, before: replica.DiskRoom, change.Value);
-                replica.OnDiskSpace(change.Value);
+                NoticeLog.WriteDiskSpace(Log, before: _room, change.Value);
+                _room = change.Value;
                 _schedule.OnDiskSpaceChanged(change.Value);
+                ReportRoom(replica);
                 return true;
             case TransferDamaged damaged:
                 _own!.OnDamage(damaged.Damage);
@@ -249,6 +253,9 @@ internal sealed class KeyValueActor : ReplicationShell
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _storage = storage;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log, Options.OnFatal));
+        var self = Self;
+        Options.View.LostFiles = null;
+        Options.Storage.Watch?.Start(lost => OnLostFiles(lost, self));
         long? snapshotLength = storage.Log.Base == LogPosition.Start ? null : storage.SnapshotSize.Bytes;
         _schedule.OnRecovered(storage.Log.Base.Index, snapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
         _snapshots = recovered.Snapshots;
@@ -261,6 +268,21 @@ internal sealed class KeyValueActor : ReplicationShell
         _replica.Flush();
         ExecuteReady(_replica);
     }
+
+    /// <summary>Runs on the thread that has checked the directory.</summary>
+    private void OnLostFiles(LostFiles? lost, IActorRef self)
+    {
+        Options.View.LostFiles = lost;
+        if (lost is null)
+            Log.Warning("The data directory is complete again, and this server continues. Find out what has removed its files");
+        else
+            Log.Error("This server acknowledges nothing, because {0}. {1}", lost.Cause, lost.Advice);
+        self.Tell(new ReplicaCallback(ReportRoom), ActorRefs.NoSender);
+    }
+
+    /// <summary>A server that waits for its files acts as on a full disk: it takes no entries, which would hold up its reads.</summary>
+    private void ReportRoom(Replica replica) =>
+        replica.OnDiskSpace(Options.View.LostFiles is { NeedsOperator: true } ? DiskRoom.None : _room);
 
     /// <summary>The reply waits for the origin file, so that a store that the operator has confirmed stays so after a restart.</summary>
     private void OnInit(Replica replica, InitStore init)
@@ -309,7 +331,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 _stopRequester.Tell(new Stop.Done());
             }
         }
-        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork)
+        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork && Options.View.LostFiles is null)
         {
             _own!.Consider(replica);
         }

@@ -22,6 +22,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private volatile bool _isDraining;
     private volatile bool _isSnapshotUnreadable;
     private volatile Blockage? _blockage;
+    private volatile LostFiles? _lostFiles;
 
     /// <inheritdoc/>
     public ILocalReads Reads => Current.Reads;
@@ -36,6 +37,8 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
                 status = status with { IsSnapshotUnreadable = true };
             if (_blockage is { } blockage)
                 status = status with { Blockage = blockage };
+            if (_lostFiles is { } lost)
+                status = status with { LostFiles = lost, Ready = false };
             return status.Ready && _isDraining ? status with { Ready = false } : status;
         }
     }
@@ -52,10 +55,10 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <inheritdoc/>
     public ChangeFeed Changes { get; } = new();
 
-    /// <inheritdoc/>
+    /// <summary>A writer that waits for lost files is not stalled: the restart that a stall calls for would lose them for good.</summary>
     Stall IReplicaView.Stall => Stall.Longer(
         new(WatchedThread.Replication, _thread?.BusyFor ?? TimeSpan.Zero),
-        new(WatchedThread.LogWriter, _writer?.BlockedFor ?? TimeSpan.Zero));
+        new(WatchedThread.LogWriter, _lostFiles is null ? _writer?.BlockedFor ?? TimeSpan.Zero : TimeSpan.Zero));
 
     /// <summary>False while the storage is being recovered, and after the replica has stopped.</summary>
     internal bool HasReplica => _replica is not null;
@@ -70,6 +73,13 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     {
         get => _blockage;
         set => _blockage = value;
+    }
+
+    /// <inheritdoc cref="ReplicaStatus.LostFiles"/>
+    internal LostFiles? LostFiles
+    {
+        get => _lostFiles;
+        set => _lostFiles = value;
     }
 
     /// <summary>Names the step at which an unexpected exception has ended the replica, and the way out; null if there is none.</summary>

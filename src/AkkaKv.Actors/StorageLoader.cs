@@ -3,10 +3,12 @@ using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Polling;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Recovery;
 using AkkaKv.Storage.Snapshots;
 using AkkaKv.Storage.Wal;
+using AkkaKv.Storage.Watching;
 
 namespace AkkaKv.Actors;
 
@@ -28,6 +30,8 @@ internal sealed class StorageLoader : IAsyncDisposable
     private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself, LoadProgress progress)
     {
         _progress = progress;
+        if (options.KeptDataFilesMax is { } max && files.Identify("") is not null)
+            files = new WatchedFileSystem(files, max);
         Files = files;
         Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
         Origins = new("the origin of the store", origin => OriginFile.Write(files, _storage!.Identity.StoreId, origin));
@@ -40,6 +44,9 @@ internal sealed class StorageLoader : IAsyncDisposable
     /// <summary>The storage's directory.</summary>
     public IFileSystem Files { get; }
 
+    /// <summary>Null until the directory is locked, and if it is not watched.</summary>
+    public DirectoryWatch? Watch => (Files as WatchedFileSystem)?.Watch;
+
     /// <summary>Writes the roster file of the storage's directory.</summary>
     public SideFileWriter<Roster> Rosters { get; }
 
@@ -48,6 +55,10 @@ internal sealed class StorageLoader : IAsyncDisposable
 
     /// <summary>Writes the proof file of the storage's directory.</summary>
     public SideFileWriter<ImmutableArray<RosterMember>> Proofs { get; }
+
+    /// <summary>Returns a number of data files to keep open: half of the descriptors that no client needs.</summary>
+    public static int SpareFilesBeside(int clientsMax) =>
+        Math.Max(OpenFileLimit.SpareConnections, OpenFileLimit.ClientsMax - clientsMax) / 2;
 
     /// <summary>Starts opening the storage in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
@@ -85,6 +96,8 @@ internal sealed class StorageLoader : IAsyncDisposable
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         await _done.ConfigureAwait(false);
+        if (_storage is not null)
+            Watch?.Stop();
         if (_snapshots is not null)
             await _snapshots.CloseAsync().ConfigureAwait(false);
         await Rosters.DisposeAsync().ConfigureAwait(false);

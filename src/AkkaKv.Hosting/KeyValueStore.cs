@@ -173,6 +173,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 UntieredLimits = Options.Tiering ? null : ServerLimits.Of(Options.MaxMemory, Options.LowestMaxMemory, Heap.Limit),
                 PrepareInBackground = !Options.IsTemporary,
                 HasDiskReserve = !Options.IsTemporary,
+                KeptDataFilesMax = Options.IsTemporary ? null : StorageLoader.SpareFilesBeside(Options.MaxClients),
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,

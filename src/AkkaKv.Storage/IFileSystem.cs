@@ -26,6 +26,10 @@ internal interface IFileSystem
         }
     }
 
+    /// <summary>Returns which file has a name now; null if none has, or if this implementation cannot tell files apart.</summary>
+    /// <param name="name">A file's name, or "" for the directory.</param>
+    FileId? Identify(string name) => null;
+
     /// <summary>Locks the directory until the result is disposed, creating the lock file if needed.</summary>
     /// <exception cref="StorageRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
     IDisposable Lock(string name);
@@ -67,6 +71,17 @@ internal interface IFileSystem
 
     /// <summary>Makes file creations, renames and deletions durable.</summary>
     void SyncDirectory();
+}
+
+/// <summary>Tells a file from another one that has taken its name. It is unique while the file is open.</summary>
+internal readonly record struct FileId(ulong Device, ulong Inode)
+{
+    /// <summary>The mount through which the file was reached. Two bind mounts of one device differ only in this.</summary>
+    public ulong Mount { get; init; }
+
+    public bool IsSameFileAs(FileId? other) => other is { } id && (id.Device, id.Inode) == (Device, Inode);
+
+    public bool IsOnVolumeOf(FileId other) => (other.Device, other.Mount) == (Device, Mount);
 }
 
 /// <summary>An open file. Reads may run concurrently with each other and with writes. Writes must not run concurrently.</summary>

@@ -68,6 +68,12 @@ internal sealed record StorageOptions
     /// </summary>
     public bool PrepareInBackground { get; init; } = true;
 
+    /// <summary>
+    /// The most data files that a running server keeps open, so that it can write them again if they are deleted. Null if it does not watch
+    /// its directory.
+    /// </summary>
+    public int? KeptDataFilesMax { get; init; }
+
     /// <summary>The maximum encoded length of an entry that fits in a segment.</summary>
     public int EntryBytesMax =>
         SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Storage.Watching;
 
 namespace AkkaKv.Storage.Tests;
 
@@ -22,13 +23,23 @@ internal sealed class StorageWorkload(SimulatedFileSystem disk, ulong seed, int 
     /// <summary>Whether snapshots cover the whole log, and come so often that most segments are reused.</summary>
     public bool ReusesSegments { get; init; }
 
+    /// <summary>Whether the storage restores the files that are deleted while it runs.</summary>
+    public bool IsWatched { get; init; }
+
+    /// <summary>Runs when <see cref="Run"/> has opened the storage.</summary>
+    public Action? OnOpened { get; set; }
+
     public void Run(int steps)
     {
-        _storage = Records.Open(disk);
+        var watched = IsWatched ? new WatchedFileSystem(disk, dataFilesMax: 10) : null;
+        _storage = ReplicaStorage.Open((IFileSystem?)watched ?? disk, Records.Options);
+        OnOpened?.Invoke();
         if (_durable is not null) Assert.Equal(_durable.ToString(), StorageModel.Describe(_storage));
         _durable ??= new StorageModel();
         if (_storage.Log.Mode == StoreMode.Blank) Write(Records.Join(), Records.Promise(_round));
         for (var step = 0; step < steps; step++) Step();
+        disk.Inject = watched is null ? disk.Inject : null;
+        watched?.Watch!.Stop();
         _storage.Dispose();
     }
 

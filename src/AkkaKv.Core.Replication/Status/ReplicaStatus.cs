@@ -72,6 +72,9 @@ public sealed record ReplicaStatus
     /// <summary>What keeps this server from applying entries; null if nothing does. Only the host can observe it.</summary>
     internal Blockage? Blockage { get; init; }
 
+    /// <summary>Null unless files have left the data directory, and are not back yet. The host sets it.</summary>
+    internal LostFiles? LostFiles { get; init; }
+
     /// <summary>Why the next committed entry is not applied yet.</summary>
     internal ApplyWait ApplyWait { get; init; }
 

@@ -101,6 +101,9 @@ internal static class FileNames
         return name == DataFile(id);
     }
 
+    /// <summary>Returns true for a segment, and for a file that is to become one.</summary>
+    public static bool IsPartOfLog(string name) => name.StartsWith(LogPrefix, StringComparison.Ordinal) || IsSpare(name);
+
     public static bool IsPartOfSnapshot(string name) => IsSnapshot(name, out _) || IsDataFile(name, out _);
 
     /// <summary>Returns whether a file belongs to the storage, and not merely to its directory.</summary>

@@ -11,12 +11,15 @@ internal static partial class NativeFile
     public const int Interrupted = 4;
     public const int NoEntry = 2;
     public const int WouldBlock = 11;
+    public const int NotPermitted = 1;
     public const int AccessDenied = 13;
+    public const int NoDirectory = 20;
     public const int Invalid = 22;
     public const int TooManyFilesInSystem = 23;
     public const int TooManyFiles = 24;
     public const int NotImplemented = 38;
     public const int NotSupported = 95;
+    public const int StaleHandle = 116;
     public const int NoTerminal = 25;
 
     /// <summary>ENOTSUP on macOS. <see cref="Invalid"/> and <see cref="NoTerminal"/> have the same values there as on Linux.</summary>
@@ -32,6 +35,9 @@ internal static partial class NativeFile
     public const int MacNonBlocking = 4;
     public const int GetStatusFlags = 3;
     public const short PollIn = 1;
+
+    public const int StatusInode = 0x100;
+    public const int StatusMount = 0x1000;
 
     public const int DontNeed = 4;
     public const int LockExclusive = 2;
@@ -73,6 +79,10 @@ internal static partial class NativeFile
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     public static partial int Lock(SafeFileHandle file, int operation);
 
+    /// <summary>Unlike stat, it has the same struct on every CPU. An absolute path makes it ignore the directory.</summary>
+    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int GetStatus(int directory, string path, int flags, int mask, out FileStatus status);
+
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string path, string newPath);
 
@@ -110,6 +120,22 @@ internal static partial class NativeFile
     {
         var error = Marshal.GetLastPInvokeError();
         if (error != Interrupted) throw new StorageFailureException(operation, path, error);
+    }
+
+    /// <summary>The used fields of the <c>statx</c> struct.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    public struct FileStatus
+    {
+        [FieldOffset(32)]
+        public ulong Inode;
+
+        /// <summary>The major and the minor number.</summary>
+        [FieldOffset(136)]
+        public ulong Device;
+
+        /// <summary>0 before Linux 5.8.</summary>
+        [FieldOffset(144)]
+        public ulong Mount;
     }
 
     /// <summary>The <c>pollfd</c> struct for <see cref="Poll"/>.</summary>

@@ -38,6 +38,26 @@ internal sealed class OsFileSystem : IFileSystem
 
     public string Root => _root;
 
+    public FileId? Identify(string name)
+    {
+        try
+        {
+            if (NativeFile.GetStatus(0, PathOf(name), 0, NativeFile.StatusInode | NativeFile.StatusMount, out var status) == 0)
+                return new FileId(status.Device, status.Inode) { Mount = status.Mount };
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return null; // The C library is older than statx.
+        }
+
+        // The system call filters of old container runtimes deny the call.
+        var error = Marshal.GetLastPInvokeError();
+        return error is NativeFile.NoEntry or NativeFile.NoDirectory or NativeFile.StaleHandle or NativeFile.NotPermitted
+            or NativeFile.NotImplemented
+            ? null
+            : throw new StorageFailureException("statx", PathOf(name), error);
+    }
+
     public IDisposable Lock(string name)
     {
         SafeFileHandle handle;

@@ -5,9 +5,13 @@ internal sealed class SimulatedFile
 {
     private const int SectorBytes = 512;
 
+    private static ulong _lastInode;
+
     private readonly SparseBytes _durable = new();
     private readonly SortedSet<long> _dirty = [];
     private bool _isTruncationPending;
+
+    public ulong Inode { get; } = Interlocked.Increment(ref _lastInode);
 
     /// <summary>The page cache, which is the content that processes read.</summary>
     public SparseBytes Content { get; } = new();

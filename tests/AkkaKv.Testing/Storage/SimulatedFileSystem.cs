@@ -140,6 +140,11 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     public long? FindFreeBytes() => CapacityBytes - UsedBytes;
 
+    public FileId? Identify(string name)
+    {
+        lock (_lock) return name == "" ? new FileId(1, 0) : _names.TryGetValue(name, out var file) ? new FileId(1, file.Inode) : null;
+    }
+
     /// <summary>Simulates a process crash. Unsynced writes stay in the page cache.</summary>
     public void Kill()
     {
@@ -191,6 +196,16 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
             file.Set(content);
             _names[name] = file;
             _durableNames[name] = file;
+        }
+    }
+
+    /// <summary>Deletes a file durably, as another process would.</summary>
+    public void Unlink(string name)
+    {
+        lock (_lock)
+        {
+            _names.Remove(name);
+            SyncNames();
         }
     }
 
