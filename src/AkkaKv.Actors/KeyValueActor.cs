@@ -25,6 +25,7 @@ internal sealed class KeyValueActor : ReplicationShell
 
     /// <summary>The last claim that has arrived while the storage was being recovered.</summary>
     private Claim? _earlyClaim;
+    private EraseDeleted? _earlyErasure;
 
     // Null until the storage is recovered.
     private Replica? _replica;
@@ -146,6 +147,9 @@ internal sealed class KeyValueActor : ReplicationShell
             case CompactLog compaction:
                 _own!.Compact(replica.State.AppliedIndex, compaction.Requests);
                 return true;
+            case EraseDeleted erasure:
+                _own!.Erase(replica, erasure.Requests);
+                return true;
             case ChangeMembers change:
                 replica.ChangeMembers(change);
                 return true;
@@ -219,6 +223,9 @@ internal sealed class KeyValueActor : ReplicationShell
             case Claim claim:
                 _earlyClaim = claim;
                 break;
+            case EraseDeleted erasure:
+                _earlyErasure = erasure;
+                break;
             case CompactLog compaction:
                 compaction.Requests.Complete(compaction.Requests.Requested); // Nothing is applied beyond the snapshot.
                 break;
@@ -264,6 +271,8 @@ internal sealed class KeyValueActor : ReplicationShell
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);
+        if (_earlyErasure is not null)
+            _own.Erase(_replica, _earlyErasure.Requests);
         Options.View.Set(_replica, _writer, new StorageMeter(storage, state.AppliedIndex));
         _replica.Flush();
         ExecuteReady(_replica);

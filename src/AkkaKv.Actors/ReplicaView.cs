@@ -142,7 +142,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     internal void Set(Replica replica, LogWriter writer, StorageMeter storage)
     {
         _isDraining = false;
-        _history = _history with { CheckpointStartTime = 0 }; // The previous replica may have stopped during a checkpoint.
+        _history = _history with { CheckpointStartTime = 0, Erasure = ErasureStage.None }; // They have ended with the previous replica.
         _writer = writer;
         _storage = storage;
         _replica = replica;

@@ -145,6 +145,9 @@ internal sealed class Replica : IReplicaView, IStateMachine
     /// <inheritdoc cref="PersistQueue.Room"/>
     public DiskRoom DiskRoom => _follower.Disk.Room;
 
+    /// <inheritdoc cref="ResultRelease"/>
+    public ResultRelease ResultRelease => _forwarder.Release;
+
     /// <summary>True from the first chunk of another replica's snapshot until it is installed or discarded.</summary>
     public bool IsReceivingSnapshot => _follower.Snapshots.Receiver.Transfer is not null;
 

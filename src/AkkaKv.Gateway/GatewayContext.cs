@@ -65,7 +65,7 @@ internal sealed class GatewayContext
 
         Definitions = new DefinitionForwarder(settings, view);
         Backups = new BackupService(keyValue, settings.Time);
-        Search = new SearchService(settings, view, ClientMemory, log);
+        Search = new SearchService(settings, view, ClientMemory, Erasures, log);
         Sentinel = new SentinelService(settings, view, Topology, Clients, ClientMemory, Channels, Publications);
         settings.Statistics.Attach(this);
     }
@@ -138,6 +138,9 @@ internal sealed class GatewayContext
 
     /// <summary>The requests of BGREWRITEAOF.</summary>
     public RequestCounter Compactions { get; } = new();
+
+    /// <summary>The requests of BGERASE. The saved search indexes are deleted after these are complete.</summary>
+    public RequestCounter Erasures { get; } = new();
 
     public SearchService Search { get; }
 

@@ -32,6 +32,7 @@ internal sealed class ReplicaStorage : IDisposable
     private readonly int _retainedSegments;
     private readonly NotableEntries _notable;
     private KeyValueState? _state;
+    private volatile LogErasure? _logErasure;
     private long _slowestMember = LogIndex.End.Value;
 
     private ReplicaStorage(
@@ -108,6 +109,13 @@ internal sealed class ReplicaStorage : IDisposable
     {
         get => new(Volatile.Read(ref _slowestMember));
         set => Volatile.Write(ref _slowestMember, value.Value);
+    }
+
+    /// <summary>The last erasure of the log; null if there was none. The host sets it, on any thread.</summary>
+    public LogErasure? LogErasure
+    {
+        get => _logErasure;
+        set => _logErasure = value;
     }
 
     /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
@@ -236,10 +244,20 @@ internal sealed class ReplicaStorage : IDisposable
         // Retain the log after any snapshot that is being transferred. Otherwise the follower would need a new snapshot each time it
         // finishes one.
         var covered = LogIndex.Min(current, Snapshots.OldestOpen());
-        var forSlowest = (int)(Budget.State.Size.Bytes / RetainedLogDivisor / _segmentBytes);
-        Log.DropThrough(LogIndex.Min(covered, SlowestMember), pause, _retainedSegments, TryKeepAsSpare);
-        Log.DropThrough(covered, pause, Math.Max(_retainedSegments, forSlowest), TryKeepAsSpare);
-        while (_reserve.TakeSpare(keptBytes: Budget.SpareBytesMax) is { } spare) _files.DeleteDurably(spare, pause);
+        if (LogErasure is { IsComplete: false } erasure)
+        {
+            Log.DropThrough(covered, pause);
+            DeleteSpares(keptBytes: 0, pause);
+            erasure.OnCleanedUp(current);
+        }
+        else
+        {
+            var forSlowest = (int)(Budget.State.Size.Bytes / RetainedLogDivisor / _segmentBytes);
+            Log.DropThrough(LogIndex.Min(covered, SlowestMember), pause, _retainedSegments, TryKeepAsSpare);
+            Log.DropThrough(covered, pause, Math.Max(_retainedSegments, forSlowest), TryKeepAsSpare);
+            DeleteSpares(Budget.SpareBytesMax, pause);
+        }
+
         if (Budget.Update(current, awaitsReaders) != DiskRoom.Enough)
         {
             Log.DropThrough(current, pause);
@@ -368,6 +386,11 @@ internal sealed class ReplicaStorage : IDisposable
             var isAwaited = Budget.IsSnapshotAwaited || Snapshots.DataFiles.Values?.AwaitsCheckpoint == true;
             if (Log.Written < hurriesAt && !isAwaited) Thread.Sleep(time);
         });
+    }
+
+    private void DeleteSpares(long keptBytes, Action<TimeSpan>? pause)
+    {
+        while (_reserve.TakeSpare(keptBytes) is { } spare) _files.DeleteDurably(spare, pause);
     }
 
     /// <summary>A reused segment gets entries at once after its rename, so that must be durable on demand.</summary>

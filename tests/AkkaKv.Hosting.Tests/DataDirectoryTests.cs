@@ -23,8 +23,32 @@ public sealed class DataDirectoryTests : IAsyncLifetime
         await _servers.CrashAsync(1);
 
         store = await StartAsync();
-        Assert.Equal(2, (await store.ExecuteAsync("EXISTS", ["before", "after"])).AsInteger());
+        Assert.Equal(2, (await store.ExecuteAsync("EXISTS", ["before", "after"])).AsInt64());
     }
+
+    [Fact]
+    public async Task Erasure_removes_a_value_from_the_log_a_full_data_file_and_the_recorded_replies()
+    {
+        var store = await StartAsync();
+        await store.ExecuteAsync("MSET", ["secret", "hunter2", "kept", new string('k', 10_000)]);
+        await RunToEndAsync("BGREWRITEAOF", "aof_rewrite_in_progress");
+        await store.ExecuteAsync("GETDEL", ["secret"]);
+        await RunToEndAsync("BGREWRITEAOF", "aof_rewrite_in_progress");
+        Assert.Equal(["data", "log", "snapshot"], KindsOfFilesWith("hunter2"u8.ToArray()));
+
+        await RunToEndAsync("BGERASE", "erase_in_progress");
+
+        Assert.Empty(KindsOfFilesWith("hunter2"u8.ToArray()));
+        Assert.Equal(["data"], KindsOfFilesWith("kkkkkkkk"u8.ToArray()));
+
+        async Task RunToEndAsync(string command, string field)
+        {
+            await store.ExecuteAsync(command, []);
+            await Wait.UntilAsync(async () => (await store.ExecuteAsync("INFO", ["persistence"])).AsString()!.Contains($"{field}:0"));
+        }
+    }
+
+    private string[] KindsOfFilesWith(byte[] value) => [.. FileSearch.NamesWith(Data, value).Select(static name => name.Split('-')[0])];
 
     private async Task<KeyValueStore> StartAsync()
     {

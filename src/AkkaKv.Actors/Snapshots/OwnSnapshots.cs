@@ -38,6 +38,11 @@ internal sealed class OwnSnapshots(
     /// <summary>The entry that a snapshot must cover for some requests of <see cref="CompactLog"/>; null if none is awaited.</summary>
     private (LogIndex UpTo, RequestCounter Requests, long Count)? _compaction;
 
+    private readonly Erasure _erasure = new(storage, options.Clock);
+
+    /// <summary>The requests that the running erasure serves; null if none is running.</summary>
+    private (RequestCounter Requests, long Count)? _erasureRequests;
+
     /// <summary>A start verifies no cold value, and a server may be restarted more often than once per interval.</summary>
     private Instant _scrubAt = options.Clock.Now + (options.ScrubInterval / RetryDivisor);
 
@@ -77,7 +82,7 @@ internal sealed class OwnSnapshots(
             return;
         }
 
-        if (reason != CheckpointReason.None)
+        if (AdvanceErasure(replica) || reason != CheckpointReason.None)
             schedule.OnRequested();
         schedule.IsAwaited = reason == CheckpointReason.DiskSpace && replica.WaitsForDisk;
         if (!schedule.IsDue)
@@ -96,6 +101,14 @@ internal sealed class OwnSnapshots(
         if (storage.Log.Base.Index < upTo)
             schedule.OnRequested();
         ReportCompaction();
+    }
+
+    /// <summary>Has the deleted values removed from the files, and logs when they are.</summary>
+    public void Erase(Replica replica, RequestCounter requests)
+    {
+        _erasureRequests = (requests, requests.Requested);
+        _erasure.Begin(replica);
+        options.View.History = options.View.History with { Erasure = _erasure.Stage };
     }
 
     /// <summary>Called when another snapshot has become current.</summary>
@@ -151,6 +164,23 @@ internal sealed class OwnSnapshots(
         failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException or ColdValueException;
 
     private static bool IsReadBackFailure(Exception failure) => failure is SnapshotDamagedException or DamagedDataException;
+
+    /// <returns>True if the erasure needs a checkpoint.</returns>
+    private bool AdvanceErasure(Replica replica)
+    {
+        if (_erasureRequests is not var (requests, count))
+            return false;
+        var needsCheckpoint = _erasure.Advance(replica);
+        if (options.View.History.Erasure != _erasure.Stage)
+            options.View.History = options.View.History with { Erasure = _erasure.Stage };
+        if (_erasure.Stage != ErasureStage.None)
+            return needsCheckpoint;
+        options.View.History = options.View.History with { ErasureTime = options.View.UnixMicroseconds / 1000 };
+        _erasureRequests = null;
+        requests.Complete(count);
+        log.Info("The deleted values are erased from the snapshot, the data files and the log");
+        return false;
+    }
 
     private void WaitForSpace(long bytes)
     {

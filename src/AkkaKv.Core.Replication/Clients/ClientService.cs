@@ -64,6 +64,8 @@ internal sealed class ClientService(
         reads.OnLogReceived(received, State, serviceTime);
         admission.Advance(refusal, RefusalWithoutLeader, now);
         if (isReady && !applier.IsBusy) forwarder.ReleaseUnusedMemory(State, serviceTime);
+        if (refusal is null && MayForward && !applier.IsBusy)
+            forwarder.ReleaseResults(State, follower.Acceptor.Promised, ready, serviceTime);
     }
 
     /// <summary>Sends what is due to the leader, if there is one, and fails the requests and reads that have timed out.</summary>

@@ -53,6 +53,11 @@ internal sealed record StorageStatus
     /// <summary>The free disk space beside the reserve, as of some seconds ago; null if it is unknown.</summary>
     public long? FreeBytes { get; init; }
 
+    public ErasureStage Erasure { get; init; }
+
+    /// <summary>When the last erasure was complete.</summary>
+    public long ErasureTime { get; init; }
+
     /// <summary>When the last complete scrub ended.</summary>
     public long ScrubTime { get; init; }
 

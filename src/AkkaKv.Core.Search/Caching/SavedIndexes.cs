@@ -81,6 +81,13 @@ internal sealed class SavedIndexes(ICacheFiles files, ulong build, HeapTable hea
         return false;
     }
 
+    /// <summary>Deletes all files, and returns false if one has stayed.</summary>
+    public bool TryDeleteAll()
+    {
+        foreach (var name in All.Keys.Union(files.List()).ToList()) Delete(name);
+        return !files.List().Any();
+    }
+
     private static string NameOf(ListedIndex listed) =>
         XxHash3.HashToUInt64(listed.Index.Encoded, (long)XxHash3.HashToUInt64(listed.Name)).ToString("x16", CultureInfo.InvariantCulture);
 

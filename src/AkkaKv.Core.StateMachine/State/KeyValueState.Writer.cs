@@ -109,6 +109,8 @@ public sealed partial class KeyValueState
 
     internal StagingState Staging => Parts.Staging;
 
+    internal SessionTable Sessions => _sessions;
+
     internal UploadTable Uploads => _sessions.Uploads;
 
     /// <summary>Returns the bytes of the results that a session has recorded for retries.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using static AkkaKv.Gateway.Commands.InfoCommand;
 
 namespace AkkaKv.Gateway.Commands;
@@ -13,8 +14,11 @@ internal static class PersistenceFields
 {
     public static void Write(GatewayContext gateway, StringBuilder text)
     {
-        // Read the request first, so that the other fields are no older than its end.
+        // Read the requests first, so that the other fields are no older than their end.
         var isRequested = gateway.Compactions.IsPending;
+        var erasure = gateway.Erasures.IsPending ? ErasureStage.Servers
+            : gateway.Search.MustEraseFiles ? ErasureStage.Indexes
+            : ErasureStage.None;
         var (status, storage) = (gateway.View.Status, gateway.View.ReadStorage());
         Field(text, "loading", status.Ready ? 0 : 1);
         Field(text, "async_loading", 0);
@@ -33,6 +37,9 @@ internal static class PersistenceFields
         Field(text, "aof_base_size", storage.SnapshotBytes);
         Field(text, "aof_delayed_fsync", 0); // No write is acknowledged before its sync.
         Field(text, "checkpoint_last_index", Math.Max(status.Snapshot.Value, storage.SnapshotIndex.Value));
+        Field(text, "erase_in_progress", erasure == ErasureStage.None ? 0 : 1);
+        Field(text, "erase_waits_for", ServerFacts.NameOf(storage.Erasure == ErasureStage.None ? erasure : storage.Erasure));
+        Field(text, "erase_last_time", storage.ErasureTime / 1000);
         Storage(storage, text);
     }
 

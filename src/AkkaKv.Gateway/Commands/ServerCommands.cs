@@ -38,6 +38,7 @@ internal static class ServerCommands
         new("server", "BGSAVE [SCHEDULE]", "Does nothing: acknowledged writes are already on disk.", AdminFlags,
             static (context, _) => Save(context, "Background saving started"u8)),
         new("server", "BGREWRITEAOF", "Has this server write a snapshot now, which shortens its log.", AdminFlags, Compact),
+        new("server", "BGERASE", "Has this server remove deleted values from all its files.", AdminFlags, Erase),
         new("server", "MODULE|LIST", "Returns the modules of Redis whose commands are built in.", AdminFlags,
             static (context, _) => Modules.WriteList(context.Replies)),
         new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
@@ -99,6 +100,20 @@ internal static class ServerCommands
         context.Gateway.Compactions.Add();
         context.Gateway.KeyValue.Tell(new CompactLog(context.Gateway.Compactions), ActorRefs.NoSender);
         context.Replies.SimpleString("Background append only file rewriting started"u8);
+    }
+
+    private static void Erase(CommandContext context, RequestArguments arguments)
+    {
+        // Values that have left memory are in files that only a checkpoint can clean.
+        if (!context.View.State.Features.HasCheckpoints)
+        {
+            context.Replies.Error("ERR BGERASE needs feature level 7: finish the upgrade of all servers first");
+            return;
+        }
+
+        context.Gateway.Erasures.Add();
+        context.Gateway.KeyValue.Tell(new EraseDeleted(context.Gateway.Erasures), ActorRefs.NoSender);
+        context.Replies.SimpleString("Background erasure started"u8);
     }
 
     private static void LastSave(CommandContext context, RequestArguments arguments) =>

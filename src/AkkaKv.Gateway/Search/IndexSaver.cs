@@ -14,15 +14,20 @@ internal sealed class IndexSaver : CacheWorker
     private readonly IReplicaView _view;
     private readonly CacheDirectory _files;
     private readonly SavedIndexes _saved;
+    private readonly RequestCounter _erasures;
+    private long _erased;
 
-    public IndexSaver(GatewaySettings settings, IReplicaView view, CacheDirectory files, ILoggingAdapter log)
+    public IndexSaver(GatewaySettings settings, IReplicaView view, CacheDirectory files, RequestCounter erasures, ILoggingAdapter log)
         : base("akkakv-indexes", files, log, "A search index could not be saved or loaded; it is built from the keys instead")
     {
-        (_view, _files) = (view, files);
+        (_view, _files, _erasures) = (view, files, erasures);
         _saved = new SavedIndexes(files, settings.Build, settings.Heap, settings.Time.GetMilliseconds, line => log.Info("{0}", line));
     }
 
-    protected override bool HasWork => _saved.HasWorkIn(_view.State);
+    /// <summary>True while there may be a file from before the last erasure of deleted values. For any thread.</summary>
+    public bool MustErase => Volatile.Read(ref _erased) < _erasures.Completed;
+
+    protected override bool HasWork => MustErase || _saved.HasWorkIn(_view.State);
 
     /// <summary>
     /// Returns the disk space that further files may take; negative if the existing ones must be deleted. A save leaves room for another
@@ -36,6 +41,8 @@ internal sealed class IndexSaver : CacheWorker
 
     protected override TimeSpan? Work()
     {
+        if (MustErase)
+            Erase();
         var state = _view.State;
         if (_saved.Step(state, UsableDiskBytes(_view.Status.Room, _files.FindFreeBytes(), state.MemoryBytes)))
             return LoadPause;
@@ -43,4 +50,13 @@ internal sealed class IndexSaver : CacheWorker
     }
 
     protected override void OnFailed() => SavedIndexes.Abandon(_view.State);
+
+    /// <summary>The indexes in memory have no deleted document, so the next saves are clean.</summary>
+    private void Erase()
+    {
+        var completed = _erasures.Completed;
+        if (!_saved.TryDeleteAll())
+            throw new IOException("The saved search indexes cannot be erased.");
+        Volatile.Write(ref _erased, completed);
+    }
 }

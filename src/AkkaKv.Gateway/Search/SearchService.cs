@@ -15,7 +15,7 @@ internal sealed class SearchService
     private readonly GraphBuilder _builder;
     private readonly IndexSaver? _saver;
 
-    public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, ILoggingAdapter log)
+    public SearchService(GatewaySettings settings, IReplicaView view, ClientMemory memory, RequestCounter erasures, ILoggingAdapter log)
     {
         var started = settings.Time.GetTimestamp();
         var files = settings.GraphDirectory is { } path ? CacheDirectory.OfGraphs(path, settings.FindFreeBytes, Warn) : null;
@@ -30,7 +30,7 @@ internal sealed class SearchService
         _view = view;
         _builder = new GraphBuilder(Graphs, view, settings.Time, files, log);
         if (settings.IndexDirectory is { } indexes)
-            _saver = new IndexSaver(settings, view, CacheDirectory.OfIndexes(indexes, settings.FindFreeBytes, Warn), log);
+            _saver = new IndexSaver(settings, view, CacheDirectory.OfIndexes(indexes, settings.FindFreeBytes, Warn), erasures, log);
 
         void Warn(string problem) => log.Warning("{0}", problem);
     }
@@ -42,6 +42,9 @@ internal sealed class SearchService
     public PartMemory Parts { get; }
 
     public LocalSearch Local { get; }
+
+    /// <inheritdoc cref="IndexSaver.MustErase"/>
+    public bool MustEraseFiles => _saver?.MustErase == true;
 
     /// <summary>The values that clients have given to the parameters of <see cref="SearchConfig"/> that have no effect.</summary>
     public ConcurrentDictionary<string, string> IgnoredParameters { get; } = new();

@@ -24,6 +24,9 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
 
     public ValueSpill Spill { get; } = new(snapshots.DataFiles);
 
+    /// <summary>The data files that an <see cref="Erasure"/> needs gone.</summary>
+    public HashSet<DataFileId> FilesToErase { get; } = [];
+
     /// <summary>True from the beginning of a checkpoint until it has failed, or what it replaces has been deleted.</summary>
     public bool IsBusy => budget.LastCheckpoint is { Stage: CheckpointStage.Writing or CheckpointStage.Written };
 
@@ -76,6 +79,9 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
     /// <summary>Returns true if a checkpoint would fit now, and would free the space of dead items.</summary>
     public bool CanFreeSpace(KeyValueState state) => CanFreeSpace(state, LimitsFor(state));
 
+    /// <summary>Returns true if a checkpoint would replace one of <see cref="FilesToErase"/> now.</summary>
+    public bool CanErase(KeyValueState state) => new CleaningPlan(state, LimitsFor(state), static _ => true).Erases;
+
     /// <summary>Returns true if the data files are clearly larger than cleaning leaves them.</summary>
     public bool HasExcessFiles(long liveBytes)
     {
@@ -110,7 +116,10 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
         var size = state.Size;
         var unused = budget.ReservedBytes - size.DirtyBytes;
         var affordable = Math.Max(unused / 2, unused - options.CheckpointMarginBytes);
-        var copiedBytesMax = Math.Min((2L * options.DataFileBytes) + (size.Bytes / CopiedDivisor), affordable);
+
+        // An erasure must not pass over a larger file of a spill or of another server.
+        var fileBytes = FilesToErase.Count > 0 ? Math.Max(options.DataFileBytes, StorageOptions.DataFileBytesMax) : options.DataFileBytes;
+        var copiedBytesMax = Math.Min((2L * fileBytes) + (size.Bytes / CopiedDivisor), affordable);
         var (isShrinking, isSpaceLow) = (_shrinksBelowBytes > 0, IsSpaceLow(size));
         return new CleaningLimits(options.DataFileBytes, copiedBytesMax, isSpaceLow || isShrinking)
         {
@@ -119,6 +128,7 @@ internal sealed class Checkpointer(SnapshotDirectory snapshots, DiskBudget budge
 
             // Shrinking is for the next transfer, and does not wait for the end of the present one.
             CanFree = isShrinking && !isSpaceLow ? static _ => true : snapshots.DataFiles.CanFree,
+            MustErase = FilesToErase.Contains,
         };
     }
 

@@ -38,6 +38,8 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     /// <summary>Changes before and after each deletion of a file.</summary>
     public long Deletions => Volatile.Read(ref _deletions);
 
+    public bool IsDeleting => Deletions % 2 == 1;
+
     /// <summary>True if <see cref="DeleteUnused"/> would free a file now.</summary>
     public bool HasUnusedFiles => Volatile.Read(ref _unused) > 0;
 
@@ -95,6 +97,12 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     public bool Contains(DataFileId id)
     {
         lock (_lock) return _holds.ContainsKey(id);
+    }
+
+    /// <summary>Returns the files that are on disk, except for one that is being deleted.</summary>
+    public List<DataFileId> ListFiles()
+    {
+        lock (_lock) return [.. _holds.Keys];
     }
 
     public bool IsDamaged(DataFileId id)

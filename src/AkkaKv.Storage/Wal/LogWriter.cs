@@ -104,7 +104,7 @@ internal sealed class LogWriter : IDisposable
     public void SetStateSize(StateSize size, LogIndex applied)
     {
         _storage.Budget.State = (size, applied);
-        if (_storage.Budget.IsUpdateDue) RequestCleanup();
+        if (_storage.Budget.IsUpdateDue || _storage.LogErasure?.AwaitsFirstCleanup == true) RequestCleanup();
     }
 
     /// <summary>Writes the queued records, unless the disk is full or has failed, and stops the threads.</summary>
@@ -137,6 +137,7 @@ internal sealed class LogWriter : IDisposable
                 else WritePending();
                 if (_pending.Count > 0 && TrySkipToCheckpoint()) WritePending();
                 WriteCheckpoint();
+                if (AwaitsCleanSegment && _storage.LogErasure!.TryBeginSegment()) RequestCleanup();
             }
 
             if (!_hasFailed) WriteMarker();
@@ -161,7 +162,8 @@ internal sealed class LogWriter : IDisposable
                 if (_hasFailed) return Work.Stop;
                 if (TakeIncoming() || (IsCheckpointReady && !_isCheckpointStuck)) return Work.Write;
                 if (_isStopping) return Work.Stop;
-                timeout = !isMarked ? MarkerDelay : _pending.Count > 0 || _isCheckpointStuck ? WriteRetryInterval : null;
+                var mustRetry = _pending.Count > 0 || _isCheckpointStuck || AwaitsCleanSegment;
+                timeout = !isMarked ? MarkerDelay : mustRetry ? WriteRetryInterval : null;
             }
 
             if (!_work.Wait(timeout)) return isMarked ? Work.Write : Work.Mark;
@@ -174,6 +176,8 @@ internal sealed class LogWriter : IDisposable
     /// </summary>
     private bool IsCheckpointReady => _checkpoint is { } position && position.Index <= _storage.Log.Last
         && !Replaces(_pending, position) && !Replaces(_incoming, position);
+
+    private bool AwaitsCleanSegment => _storage.LogErasure is { AwaitsSegment: true };
 
     private static bool Replaces(List<DurableRecord> waiting, LogPosition position)
     {
@@ -356,6 +360,7 @@ internal sealed class LogWriter : IDisposable
         try
         {
             ReportDiskSpace(isFull: null, _storage.CleanUp(PauseCleanup));
+            if (AwaitsCleanSegment) _work.Set();
         }
         catch (StorageFailureException failure) when (failure.Operation == OsFileSystem.ListOperation)
         {

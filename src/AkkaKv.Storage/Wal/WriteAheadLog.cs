@@ -110,6 +110,15 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     internal LogState Content => _content;
 
+    /// <summary>The number of the oldest segment in use. Readable from any thread.</summary>
+    internal long OldestSegment
+    {
+        get
+        {
+            lock (_segmentsLock) return _segments[0].Number;
+        }
+    }
+
     /// <summary>The last segment. The writer reads it without the lock, while another thread may be shifting the list.</summary>
     private LogSegment Current { get; set; }
 
@@ -174,6 +183,15 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         if (!TryWriteControlRecord(LogRecord.PositionBytes, () => _builder.AddCheckpoint(position))) return false;
         _content.Checkpoint(position);
         return true;
+    }
+
+    /// <summary>Continues in another segment although the current one is not full, and returns it; null if the disk is full.</summary>
+    public LogSegment? TryRotate()
+    {
+        Invariant.Holds(!_failed);
+        if (!TryRunOwedSteps() || !TryBeginSegment()) return null;
+        _files.SyncDirectory(); // The new name may have replaced that of a segment without entries.
+        return Current;
     }
 
     /// <summary>

@@ -47,6 +47,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
 
     public LargeCommandScheduler LargeCommands { get; } = new(settings, rules);
 
+    public ResultRelease Release { get; } = new(settings, sessionNonce);
+
     public int Count => _pending.Count + _lowPriority.Count + LargeCommands.Count;
 
     /// <summary>The bytes of all unanswered requests.</summary>
@@ -139,6 +141,24 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
         if ((hasLongResults || state.Uploads.HasUploadOf(settings.Self)) && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
     }
 
+    /// <summary>Proposes the signals of <see cref="Release"/>, and follows those of any server. Called between entries.</summary>
+    public void ReleaseResults(KeyValueState state, Epoch epoch, Ready ready, Instant now)
+    {
+        if (Release.TakeDueSignal(now) is { } signal)
+        {
+            WriteCloseSession(0);
+            ForwardInternal(signal, epoch, ready);
+        }
+
+        if (!Release.TakeDemand()) return;
+        foreach (var session in state.Sessions.ToImages())
+            if (session.Ordinal == settings.Self && session.Incarnation != sessionNonce) WriteCloseSession(session.Id);
+        if (_commands.Count > 0) ForwardInternal(sequence: 0, epoch, ready);
+
+        // Any request discards the results of the answered ones.
+        if (_session != 0 && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
+    }
+
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
     public void Send(Epoch epoch, Ready ready, Instant now)
     {
@@ -209,8 +229,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
     /// <summary>Proposes an entry that changes nothing, so that the log of an idle cluster advances (rule R25).</summary>
     public void ProposeNoOp(Epoch epoch, Ready ready, Instant now)
     {
-        _commands.Begin(OperationTable.Get<CloseSession>(), 1);
-        _commands.Add(0); // No session has this id.
+        WriteCloseSession(0);
         Propose(epoch, ready, now);
     }
 
@@ -364,6 +383,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
 
     private void OnInternalResult(long sequence, ReadOnlyMemory<byte> results)
     {
+        Release.OnInternalResult(sequence);
         if (sequence == -_proposal) _proposing = false;
         if (sequence != sessionNonce || _session != 0) return;
         var hasReply = RequestResults.ProgressOf(results.Span) == RequestProgress.Replied;
@@ -385,6 +405,13 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
         _opened = now;
         Operations.Server.OpenSession.Write(_commands, settings.Self, sessionNonce);
         ForwardInternal(sessionNonce, _epoch, ready);
+    }
+
+    /// <param name="id">0 for a command without an effect, because no session has that id.</param>
+    private void WriteCloseSession(long id)
+    {
+        _commands.Begin(OperationTable.Get<CloseSession>(), 1);
+        _commands.Add(id);
     }
 
     private void ForwardInternal(long sequence, Epoch epoch, Ready ready)

@@ -11,6 +11,9 @@ internal readonly record struct CleaningLimits(long FileBytesMax, long CopiedByt
 
     /// <summary>Returns false for a file that is not cleaned, because replacing it would free no space.</summary>
     public Func<DataFileId, bool> CanFree { get; init; } = static _ => true;
+
+    /// <summary>Returns true for a file that is cleaned before others, however few dead items it has.</summary>
+    public Func<DataFileId, bool> MustErase { get; init; } = static _ => false;
 }
 
 /// <summary>
@@ -47,6 +50,9 @@ internal sealed class CleaningPlan
         var files = tables.SelectMany(static files => files).ToList();
         foreach (var file in files.Where(file => file.Count == 0 || !isIntact(file.Id))) Replace(file);
 
+        foreach (var file in files.Where(file => limits.MustErase(file.Id) && limits.CanFree(file.Id))) ReplaceWithinLimit(file);
+        Erases = files.Exists(file => limits.MustErase(file.Id) && Replaces(file));
+
         var candidates = files.FindAll(file => !Replaces(file) && limits.CanFree(file.Id));
         var excessBytes = FreedBytes + candidates.Sum(static file => file.DeadBytes) - DeadBytesMaxBeside(state.Size.Bytes, limits);
         foreach (var file in candidates.Where(IsWorthCleaning).OrderBy(static file => (double)file.Bytes / file.ItemBytes))
@@ -76,6 +82,9 @@ internal sealed class CleaningPlan
 
     /// <summary>The number of files that the state knows. A flush or a failed checkpoint makes it forget some.</summary>
     public int FileCount { get; }
+
+    /// <summary>True if it replaces a file of <see cref="CleaningLimits.MustErase"/>.</summary>
+    public bool Erases { get; }
 
     public bool Replaces(FileGroup file) => _isReplaced.ContainsKey(file);
 
