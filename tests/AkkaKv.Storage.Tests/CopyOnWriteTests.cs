@@ -60,7 +60,7 @@ public sealed class CopyOnWriteTests
         Assert.NotEqual(0, _disk.FailedCopies);
     }
 
-    /// <summary>The space runs out at each call in turn, which interrupts every step of a rotation, and returns a few calls later.</summary>
+    /// <summary>The space runs out at each call in turn, also in every step of a rotation, and returns a few calls later.</summary>
     [Theory]
     [InlineData(FileCall.Write)]
     [InlineData(FileCall.Sync)]

@@ -109,6 +109,13 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         var empty = In(servers, ServerState.Empty, ServerState.Emptied);
         if (silent.Count == servers.Count)
             return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses.");
+        if (In(servers, ServerState.FilesLost) is [_, ..] lost)
+        {
+            return new(
+                ConditionKind.Blocked, $"No write is acknowledged, because the data directory has lost its files at {Names(lost)}",
+                "Do not restart these servers, which may have the last copy. `akkakv status` and their logs say what to do.");
+        }
+
         if (In(servers, ServerState.Refusing) is [_, ..] refusing)
         {
             return new(

@@ -39,6 +39,8 @@ internal static class Diagnosis
 
     private static ServerProblem? OfSelf(int id, ReplicaStatus status, Stall stall)
     {
+        if (status.LostFiles is { } lost)
+            return new(id, ServerFacts.NameOf(ServerState.FilesLost), lost.Cause, lost.Advice);
         if (status.Blockage is { } blockage)
             return new(id, Stuck, blockage.Cause, blockage.Advice);
         if (stall.Duration < StallMin)

@@ -16,6 +16,8 @@ internal static class Readiness
     /// <summary>Returns the cause and the next step for a server that is not ready, without a final full stop.</summary>
     public static string Explain(ReplicaStatus status, Stall stall = default)
     {
+        if (status.LostFiles is { } lost)
+            return $"this server acknowledges nothing, because {lost.Cause}. {lost.Advice.TrimEnd('.')}";
         if (OperatorReasonOf(status) is { } reason)
             return reason;
         if (status.Roster is not { } roster)

@@ -31,6 +31,9 @@ internal enum ServerState : byte
     /// <summary>It has data, but a command or an index keeps it from applying entries.</summary>
     Blocked,
 
+    /// <summary>Files have left its data directory, so it may have data that a restart would lose.</summary>
+    FilesLost,
+
     Serving,
 }
 
@@ -68,6 +71,7 @@ internal sealed record ServerFacts(string Name, ServerState State, bool IsVoter 
 
     public static ServerState StateOf(ReplicaStatus status) => status switch
     {
+        { LostFiles: not null } => ServerState.FilesLost,
         { Blockage: not null } => ServerState.Blocked,
         { Ready: true } => ServerState.Serving,
         { Stage: StoreStage.Loading } => ServerState.Loading,

@@ -10,7 +10,8 @@ internal sealed record SickServer(ClusterMember Member, ServerProblem Problem)
     public string Summary => Problem.Condition.Replace('_', ' ');
 
     /// <summary>True for a problem that a server observes by itself. For the others it only repeats the leader's last report.</summary>
-    public bool IsLocal => Problem.Condition == Diagnosis.Stuck || Is(PeerCondition.DiskStalled) || Is(PeerCondition.DiskFull);
+    public bool IsLocal => Problem.Condition == Diagnosis.Stuck || Problem.Condition == ServerFacts.NameOf(ServerState.FilesLost)
+        || Is(PeerCondition.DiskStalled) || Is(PeerCondition.DiskFull);
 
     /// <summary>A slow server still serves, and one that joins or leaves is not expected to, so these are only warnings.</summary>
     public Finding Finding => new(

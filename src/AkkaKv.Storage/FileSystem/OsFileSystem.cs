@@ -17,7 +17,7 @@ internal sealed class OsFileSystem : IFileSystem
 
     private readonly string _root;
 
-    /// <summary>False until the reserve has been allocated from its start, because a copy of the directory may have made it sparse.</summary>
+    /// <summary>False until the reserve has been allocated from its start, because copying it may have made it sparse.</summary>
     private bool _isReserveFilled;
 
     /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>

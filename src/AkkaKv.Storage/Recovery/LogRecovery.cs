@@ -32,7 +32,8 @@ internal sealed class LogRecovery
     /// <param name="storage">The storage's id.</param>
     /// <param name="reserve">The space for rewriting the tail on a full disk; null to inspect the log without changing it.</param>
     /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
-    public static RecoveredLog Run(IFileSystem files, StoreId storage, DiskReserve? reserve) => new LogRecovery(files, storage, reserve).Run();
+    public static RecoveredLog Run(IFileSystem files, StoreId storage, DiskReserve? reserve) =>
+        new LogRecovery(files, storage, reserve).Run();
 
     private RecoveredLog Run()
     {

@@ -80,7 +80,7 @@ internal sealed class BatchBuilder
         Seal(LogRecordKind.Checkpoint, content.Length);
     }
 
-    /// <summary>Adds the header, pads the batch with zeros to a block boundary, and writes it without syncing. It can be repeated.</summary>
+    /// <summary>Adds the header, pads the batch to a block boundary, and writes it without syncing. It can be repeated.</summary>
     /// <param name="file">The segment file.</param>
     /// <param name="fileBytes">The file's length.</param>
     /// <param name="checksum">The header's checksum, which is the next batch's chain value.</param>

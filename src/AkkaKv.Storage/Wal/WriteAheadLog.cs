@@ -36,7 +36,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private readonly BatchBuilder _builder = new();
     private readonly List<long> _recordOffsets = [];
 
-    /// <summary>Repeatable steps that must succeed before the next batch. They remain only while the disk and the reserve are full.</summary>
+    /// <summary>Repeatable steps that must succeed before the next batch. They remain only while the reserve is used up.</summary>
     private readonly Queue<Action> _owed = new();
 
     /// <summary>Makes the built batch durable. It is a field, so that a batch allocates nothing.</summary>

@@ -15,6 +15,8 @@ public sealed class ClusterConditionTests
     [InlineData("empty empty silent", "not_created")]
     [InlineData("stopped", "stopped")]
     [InlineData("blocked waiting silent", "blocked")]
+    [InlineData("files_lost empty empty", "blocked")]
+    [InlineData("files_lost serving serving", "degraded")]
     [InlineData("blocked serving serving", "degraded")]
     [InlineData("loading", "no_leader")]
     [InlineData("loading empty empty", "no_leader")]

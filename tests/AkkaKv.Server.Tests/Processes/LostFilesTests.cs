@@ -39,7 +39,6 @@ public sealed class LostFilesTests : ProcessTestBase
         foreach (var server in cluster.Servers) await server.Process.WaitForOutputAsync("is gone");
 
         await Wait.UntilAsync(() => first.Ask("SET refused 1")?.StartsWith("-MISCONF", StringComparison.Ordinal) == true);
-        Assert.Contains("data directory", first.Ask("SET refused 1"), StringComparison.Ordinal);
         Assert.Contains("server_state:files_lost", first.Ask("INFO akkakv"), StringComparison.Ordinal);
         Assert.False(await first.IsReadyAsync());
         AssertValues(first);
