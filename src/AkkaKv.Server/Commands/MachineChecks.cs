@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
+using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
@@ -45,13 +47,15 @@ internal static partial class MachineChecks
             {
                 var start = Stopwatch.GetTimestamp();
                 stream.Write(block);
-                stream.Flush(flushToDisk: true);
+                Sync(stream);
                 times.Add(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new(Severity.Problem, $"Cannot write to {directory}: {e.Message}", "Pass --data, and run as the server's user.");
+            var advice = e.HResult == StorageFailureException.NoSpace ? "Free or add disk space."
+                : "Pass --data, and run as the server's user.";
+            return new(Severity.Problem, $"Cannot write to {directory}: {e.Message}", advice);
         }
 
         times.Sort();
@@ -80,6 +84,15 @@ internal static partial class MachineChecks
                 Severity.Warning, $"{text}, but btrfs needs free space for every write, even to delete keys",
                 "The server's reserve provides it, unless a btrfs snapshot holds the files. Exclude the directory from snapshots.")
             : new(Severity.Good, text);
+    }
+
+    /// <summary>On Linux, .NET's flush hides a failed fsync, which is how some file systems report that they are full.</summary>
+    private static void Sync(FileStream stream)
+    {
+        if (!OperatingSystem.IsLinux())
+            stream.Flush(flushToDisk: true);
+        else if (NativeFile.SyncAll(stream.SafeFileHandle) != 0 && Marshal.GetLastPInvokeError() is var error)
+            throw new IOException($"fsync failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
     private static Finding CheckDiskSpace(string directory)
