@@ -1,9 +1,11 @@
 using System.Globalization;
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -42,6 +44,11 @@ internal static class ConnectionCommands
         {
             context.Replies.Error(Errors.WrongNumberOfArguments("ping"));
         }
+        else if (!context.Gateway.UsersMonitor.HasCaughtUp && AsksForReadiness(context.Client))
+        {
+            // Only after a start. Clients also send PING as a keep-alive, and an error during an election would end their connections.
+            context.Replies.Error(StatusErrors.For(ReplyStatus.Loading, context.View));
+        }
         else if (context.Client.IsSubscriber)
         {
             context.Replies.Array(2);
@@ -57,6 +64,13 @@ internal static class ConnectionCommands
             context.Replies.SimpleString("PONG"u8);
         }
     }
+
+    /// <summary>
+    /// Returns false if a PING only tests the connection. Sentinel and subscriptions work before the data is loaded, and the embedding
+    /// application has already waited for its server.
+    /// </summary>
+    private static bool AsksForReadiness(ClientState client) =>
+        client is { IsSentinel: false, IsSubscriberOrMonitor: false, IsInProcess: false };
 
     /// <summary>
     /// StackExchange.Redis ends its handshake with ECHO. Without the error, it would return at once to a server that has just disconnected

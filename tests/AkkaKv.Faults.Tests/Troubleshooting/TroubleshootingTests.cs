@@ -157,7 +157,7 @@ public sealed class TroubleshootingTests : IDisposable
         var (cluster, survivor) = (person.Cluster, person.Cluster[3]);
         foreach (var server in cluster.Servers)
             server.Start();
-        await Task.WhenAll(cluster.Servers.Select(static server => server.ExpectAsync("PING", "+PONG")));
+        await Task.WhenAll(cluster.Servers.Select(static server => server.ExpectAsync("SELECT 0", "+OK")));
         await person.FollowAsync(await person.ExpectAsync("not_created", survivor), "init", survivor, "--servers", survivor.Address);
         Operator.Fill(survivor);
 

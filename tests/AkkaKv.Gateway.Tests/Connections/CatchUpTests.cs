@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
@@ -73,6 +74,65 @@ public sealed class CatchUpTests
         CatchUpDuring(fixture, client, "INCREX k");
 
         Assert.Contains("1", client.Read().ToString(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Readiness checks wait for the first PONG. Keep-alives must not fail while a leader is elected.</summary>
+    [Fact]
+    public void PING_gets_LOADING_until_the_backlog_is_applied_and_never_afterwards()
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        Assert.StartsWith("-LOADING ", client.Do("PING"), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do("PING", "hello"), StringComparison.Ordinal);
+
+        fixture.Replica.State.ReplayedUpTo = new LogIndex(1000);
+        fixture.Replica.IsReady = true;
+        fixture.Replica.RejectWith = ReplyStatus.Loading;
+        Assert.StartsWith("-LOADING ", client.Do("PING"), StringComparison.Ordinal);
+
+        fixture.Replica.RejectWith = null;
+        fixture.Replica.State.ReplayedUpTo = LogIndex.Zero;
+        client.Run("PING => PONG");
+
+        fixture.Replica.IsReady = false;
+        fixture.Replica.RejectWith = ReplyStatus.NoReplicas;
+        client.Run("PING => PONG");
+        fixture.Connect().Run("PING => PONG");
+    }
+
+    [Theory]
+    [InlineData("2", "[pong, ]")]
+    [InlineData("3", "PONG")]
+    public void Subscriber_of_a_restarting_server_keeps_its_connection_alive_with_PING(string protocol, string reply)
+    {
+        using var fixture = Restarting();
+        var subscriber = fixture.Connect();
+        subscriber.Require("HELLO", protocol);
+        subscriber.Do("SUBSCRIBE", "news");
+
+        Assert.Equal(reply, subscriber.Do("PING"));
+    }
+
+    [Fact]
+    public void PING_in_a_transaction_waits_with_EXEC()
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        client.Run("MULTI => OK", "PING => QUEUED");
+
+        CatchUpDuring(fixture, client, "EXEC");
+
+        Assert.Equal("[PONG]", client.Read().ToString());
+    }
+
+    [Fact]
+    public void Sentinel_port_of_a_restarting_server_answers_PING()
+    {
+        using var fixture = new GatewayFixture(
+            static settings => settings with { SentinelEndpoint = new(IPAddress.Loopback, 0) }, startsAs: StoreMode.Voter);
+        using var sentinel = new RawClient(fixture.Context.Sentinel.Endpoint!);
+
+        sentinel.Run("PING => PONG");
     }
 
     [Theory]
@@ -168,8 +228,8 @@ public sealed class CatchUpTests
         PassTimeout(fixture);
         var client = fixture.Connect();
 
-        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCLIENT SETNAME operator\r\nCONFIG SET maxmemory 0\r\n");
-        foreach (var start in new[] { "-LOADING ", "PONG", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
+        client.Send("INCREX k\r\nECHO e\r\nMULTI\r\nSET k v\r\nEXEC\r\nCLIENT SETNAME operator\r\nCONFIG SET maxmemory 0\r\n");
+        foreach (var start in new[] { "-LOADING ", "e", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
             Assert.StartsWith(start, client.Read().ToString(), StringComparison.Ordinal);
         Assert.Equal(1, fixture.Replica.ReadsReceived);
         Assert.Empty(fixture.Replica.Submissions);
@@ -187,7 +247,7 @@ public sealed class CatchUpTests
     {
         using var fixture = new GatewayFixture(startsAs: StoreMode.Voter);
         var early = fixture.Connect();
-        Assert.Equal("PONG", early.Do("PING"));
+        Assert.Equal("OK", early.Do("SELECT", "0"));
 
         fixture.Replica.IsReady = true;
         var admin = fixture.Connect();
@@ -203,7 +263,7 @@ public sealed class CatchUpTests
     {
         using var fixture = Restarting();
         var early = fixture.Connect();
-        Assert.Equal("PONG", early.Do("PING"));
+        Assert.Equal("OK", early.Do("SELECT", "0"));
         Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
 
         fixture.AdvanceUntil(fixture.Context.Settings.LoginDeadline, () => early.Socket.Poll(0, SelectMode.SelectRead));
@@ -216,7 +276,7 @@ public sealed class CatchUpTests
     {
         using var fixture = Restarting();
         var early = fixture.Connect();
-        Assert.Equal("PONG", early.Do("PING"));
+        Assert.Equal("OK", early.Do("SELECT", "0"));
         Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
 
         early.Run("AUTH secret => OK", "SET k v => OK");
@@ -239,7 +299,7 @@ public sealed class CatchUpTests
         using var fixture = Restarting();
         fixture.Advance(TimeSpan.Zero); // The first sweep makes every client look up its user.
         var early = fixture.Connect();
-        early.Run("PING => PONG");
+        early.Run("SELECT 0 => OK");
         var login = Assert.Single(fixture.Context.Clients.All).Authentication;
 
         fixture.Replica.IsReady = true;
@@ -260,8 +320,8 @@ public sealed class CatchUpTests
         Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
 
         // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
-        client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
-        client.Expect("+PONG\r\n");
+        client.Send("SELECT 0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
+        client.Expect("+OK\r\n");
         fixture.Replica.IsReady = true;
         client.Send($"${longValue.Length}\r\n{longValue}\r\n");
         Assert.StartsWith("-LOADING ", client.Read().ToString(), StringComparison.Ordinal);

@@ -71,6 +71,14 @@ public sealed class LiveImportTests(ImportTarget target) : IDisposable
         Assert.Equal(login, _source.Received.First());
     }
 
+    [Fact]
+    public void Source_that_needs_no_password_has_not_refused_the_login_while_it_loads()
+    {
+        _source.Replies["PING"] = "-LOADING Redis is loading the dataset in memory\r\n";
+
+        target.AssertImports(import => import.ImportLive(_source.Address("redis://:unneeded@")));
+    }
+
     [Theory]
     [InlineData("redis://:sec/ret@127.0.0.1")]
     [InlineData("redis://user:123#secret@127.0.0.1")]

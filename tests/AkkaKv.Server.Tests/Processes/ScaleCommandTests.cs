@@ -97,7 +97,7 @@ public sealed class ScaleCommandTests : ProcessTestBase
         server.Start("--join", peer.Address);
 
         await server.Process.WaitForOutputAsync("waits to be added again"); // The ports of the first start are closed by then.
-        await server.ExpectAsync("PING", "+PONG");
+        await server.ExpectAsync("SELECT 0", "+OK");
         Assert.Empty(server.LogLinesWith("restarts as a member"));
     }
 

@@ -118,8 +118,7 @@ internal sealed class SourceConnection : IDisposable
             return;
         var reply = Call(new Credentials(user, password).ToAuthCommand());
 
-        // The second case is a source that needs no password.
-        if (!reply.IsError || (user == Credentials.DefaultUser && !Call("PING").IsError))
+        if (!reply.IsError || (user == Credentials.DefaultUser && NeedsNoPassword()))
             return;
 
         // The error for an unknown command repeats the arguments, perhaps shortened.
@@ -127,5 +126,8 @@ internal sealed class SourceConnection : IDisposable
         if (password.Length > 0)
             error = error.Replace(password, "***", StringComparison.Ordinal);
         throw new IOException($"The source {Address} refused the login of user '{user}': {error}");
+
+        // Redis checks the login first, so LOADING shows that too.
+        bool NeedsNoPassword() => Call("PING") is var pong && (!pong.IsError || pong.HasErrorPrefix("LOADING"));
     }
 }
