@@ -4,6 +4,7 @@ using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Commands;
 
@@ -46,6 +47,10 @@ internal static class ClusterCommand
 
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+
+        // Closing the terminal still ends the cluster, which would otherwise keep its ports where Ctrl-C cannot reach it.
+        if (Console.IsOutputRedirected)
+            IgnoredSignals.Install(writer.WriteLine);
 
         var children = layout.Stores
             .SelectMany(static store => store.Servers, (store, server) => CreateChild(layout, store, server, config)).ToList();

@@ -29,6 +29,7 @@ internal static class ServeCommand
     {
         _ = ProcessLimits.Current; // It may raise the heap limit, which the message of a failure names.
         FatalExit.Install();
+        IgnoredSignals.Install(Console.WriteLine); // A server may wait to join for a long time before it has a log.
         var hasJoinOption = !join.Servers.IsEmpty;
         var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption);
         var source = options.Source with { File = config is null ? null : Path.GetFullPath(config) };

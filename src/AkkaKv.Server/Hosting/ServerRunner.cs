@@ -59,6 +59,7 @@ internal sealed class ServerRunner
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = TraceExporter.Start(options);
         var runner = new ServerRunner(events, loggers);
+        IgnoredSignals.Install(line => runner._log.LogInformation("{Line}", line));
         if (Environment.GetEnvironmentVariable(ChildServer.SupervisedVariable) is not null)
         {
             StopWithParent(stop);
