@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AkkaKv.Core;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
@@ -26,6 +27,11 @@ internal sealed class RuntimeSettings(GatewaySettings initial)
     /// <summary>The value of notify-keyspace-events.</summary>
     public NotifiedEvents NotifiedEvents { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
         initial.NotifiedEvents;
+
+    /// <summary>
+    /// The value at the start of each parameter that may have changed since, by its name. Another server can change the notifications.
+    /// </summary>
+    public ConcurrentDictionary<string, string> InitialValues { get; } = new() { ["notify-keyspace-events"] = initial.NotifiedEvents.Text };
 
     /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
     public bool NotifiesMisses => (NotifiedEvents.Kinds & KeyEvents.Missed) != 0;

@@ -23,8 +23,7 @@ internal static class ConfigCommands
             Flags, static (context, arguments) => context.ReplyOkOrError(Set(context.Gateway, arguments)))
         { Compose = ComposeSet },
         new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
-        new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
-            static (context, _) => context.Replies.Error("ERR The server is running without a config file that it may write")),
+        new("server", "CONFIG|REWRITE", "Writes no file, and fails if a restart would undo a CONFIG SET.", Flags, Rewrite),
     ];
 
     /// <summary>Sends the default user's password and the cluster settings through the log, because all servers share them.</summary>
@@ -57,14 +56,14 @@ internal static class ConfigCommands
     {
         if (arguments.Count % 2 != 0)
             return Errors.WrongNumberOfArguments("config|set");
-        var changes = new Dictionary<string, Action?>(StringComparer.Ordinal);
+        var changes = new Dictionary<ConfigParameter, Action?>();
         string? clusterChange = null;
         for (var i = 2; i < arguments.Count; i += 2)
         {
             var name = BoundedText.Name(arguments[i]).ToLowerInvariant();
             var value = BoundedText.Name(arguments[i + 1]);
             if (Array.Find(ConfigParameter.All, parameter => parameter.Name == name) is not { } parameter)
-                return $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'";
+                return Unknown(name);
             if (parameter.Setting is { } setting && ClusterConfig.IsChange(gateway.View, setting, value))
             {
                 if (ClusterConfig.Validate(gateway.View, setting, value) is { } reason)
@@ -72,21 +71,40 @@ internal static class ConfigCommands
                 clusterChange ??= name;
             }
 
-            if (parameter is { Set: null, Setting: null } && parameter.Get(gateway) != value)
-                return Failed(name, "can't set immutable config; change the server's configuration file");
+            if (parameter is { Set: null, Setting: null } && parameter.Refuse(gateway, value) is { } refusal)
+                return Failed(name, refusal);
             var change = parameter.Set?.Invoke(gateway, value);
             if (change?.Problem is { } problem)
                 return Failed(name, problem);
-            if (!changes.TryAdd(name, change?.Apply))
+            if (!changes.TryAdd(parameter, change?.Apply))
                 return Failed(name, "duplicate parameter");
         }
 
         if (clusterChange is not null)
             return Failed(clusterChange, "it applies to all servers; set it in a CONFIG SET without other kinds of parameters");
-        foreach (var apply in changes.Values)
-            apply?.Invoke();
+        foreach (var (parameter, apply) in changes.Where(static change => change.Value is not null))
+        {
+            gateway.Runtime.InitialValues.TryAdd(parameter.Name, parameter.Get(gateway));
+            apply!();
+        }
+
         return null;
     }
+
+    /// <summary>Scripts send REWRITE after SET to keep their changes. The error begins with Redis's text.</summary>
+    private static void Rewrite(CommandContext context, RequestArguments arguments)
+    {
+        var gateway = context.Gateway;
+        var changed = string.Join(", ",
+            from parameter in ConfigParameter.All
+            where gateway.Runtime.InitialValues.TryGetValue(parameter.Name, out var initial) && initial != parameter.Get(gateway)
+            select parameter.Name);
+        context.ReplyOkOrError(
+            changed == "" ? null : $"ERR The server is running without a config file that it may write; a restart resets {changed}");
+    }
+
+    private static string Unknown(string name) => $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
+        + (FixedConfig.ExplainAbsence(name) is { } reason ? $": {reason}" : "");
 
     private static string Failed(string name, string reason) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}";
 

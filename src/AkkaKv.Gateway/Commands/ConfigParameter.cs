@@ -22,26 +22,24 @@ internal sealed record ConfigParameter(
 {
     public static ConfigParameter[] All => field ??=
     [
-        Fixed("appendfsync", "always"),
-        Fixed("appendonly", "yes"),
+        new("aclfile", static gateway => gateway.Settings.UsersFile ?? ""),
         new("bind", static gateway => gateway.Settings.Endpoint.Address.ToString()),
         new("client-output-buffer-limit", static gateway => gateway.Runtime.OutputLimits.ToString(), SetOutputLimits),
         new("cluster-enabled", static gateway => gateway.Topology.IsClusterMode ? "yes" : "no"),
-        Fixed("databases", Text(Limits.DatabasesMax)),
+        Fixed("databases", Limits.DatabasesMax, "the number of databases is fixed"),
+        new("io-threads", static gateway => Text(gateway.Statistics.Loops?.All.Count ?? 0)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
             static (gateway, value) => gateway.Latency.Threshold = value),
-        Fixed("latency-tracking", "yes"),
-        Fixed("lfu-decay-time", "0"),
+        Fixed("lfu-decay-time", 0, "it has no effect: access counts halve about every 15 minutes"),
         Number("maxclients", int.MaxValue, static gateway => gateway.Runtime.MaxClients,
             static (gateway, value) => gateway.Runtime.MaxClients = (int)value, min: 1, FindMaxClientsProblem),
+        WriteQuorum("min-replicas-to-write"),
+        WriteQuorum("min-slaves-to-write"),
         new("notify-keyspace-events", static gateway => gateway.Runtime.NotifiedEvents.Text, SetEvents),
         new("port", static gateway => Text(gateway.Run.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Limits.Current.RespLimits.BulkBytesMax)),
-        Fixed("replica-read-only", "no"),
         new("requirepass", static gateway => gateway.UsersMonitor.ImplicitUser is null ? "(hidden)" : "",
             static (_, _) => new(Problem: "set it in a separate CONFIG SET, because it applies to all servers")),
-        Fixed("save", ""),
-        Fixed("slave-read-only", "no"),
         Number("slowlog-log-slower-than", long.MaxValue, static gateway => gateway.SlowLog.Threshold,
             static (gateway, value) => gateway.SlowLog.Threshold = value, min: SlowLog.ThresholdOff),
         Number("slowlog-max-len", SlowLog.EntriesMax, static gateway => gateway.SlowLog.CountMax,
@@ -50,7 +48,8 @@ internal sealed record ConfigParameter(
             static (gateway, value) => gateway.Runtime.KeepAliveSeconds = (int)value),
         Number("timeout", int.MaxValue, static gateway => gateway.Runtime.IdleTimeoutMilliseconds / 1000,
             static (gateway, value) => gateway.Runtime.IdleTimeoutMilliseconds = value * 1000),
-        Fixed("tracking-table-max-keys", Text(TrackedKeys.KeysMax)),
+        Fixed("tracking-table-max-keys", TrackedKeys.KeysMax, "client tracking remembers this many keys, and invalidates others early"),
+        .. FixedConfig.Parameters,
         .. ClusterConfig.Parameters,
         .. SearchConfig.Parameters,
     ];
@@ -58,7 +57,27 @@ internal sealed record ConfigParameter(
     /// <summary>The replicated setting that the parameter stands for; null for a parameter of one server.</summary>
     public ClusterSetting? Setting { get; init; }
 
-    private static ConfigParameter Fixed(string name, string value) => new(name, _ => value);
+    /// <summary>Why a read-only parameter has its value; null if the configuration file decides that.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>Returns why a read-only parameter cannot be set to a value; null if it has that, in any of Redis's spellings.</summary>
+    public string? Refuse(GatewayContext gateway, string text)
+    {
+        var value = Get(gateway);
+        var isCurrent = value.Equals(text, StringComparison.OrdinalIgnoreCase)
+            || (ClusterSetting.MaxMemory.Parse(text) is { } bytes && value == Text(bytes));
+        return isCurrent ? null
+            : Reason is null ? "can't set immutable config; change the server's configuration file"
+            : $"can't set immutable config; it is '{value}', because {Reason}";
+    }
+
+    private static ConfigParameter Fixed(string name, long value, string reason) => new(name, _ => Text(value)) { Reason = reason };
+
+    private static ConfigParameter WriteQuorum(string name) =>
+        new(name, static gateway => Text(gateway.Topology.Servers.Count(static server => server.IsVoter) / 2))
+        {
+            Reason = "a write needs a majority of the voters, which is this many besides one",
+        };
 
     private static ConfigParameter Number(
         string name, long max, Func<GatewayContext, long> get, Action<GatewayContext, long> set, long min = 0,
