@@ -7,6 +7,7 @@ using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Polling;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
@@ -77,11 +78,12 @@ internal static class InfoCommand
     {
         Field(text, "redis_version", RedisVersion);
         Field(text, "redis_git_sha1", "00000000"); // Redis reports this for builds without Git information.
+        Field(text, "redis_build_id", gateway.Settings.Build.ToString("x16", CultureInfo.InvariantCulture));
         Field(text, "akkakv_version", gateway.Settings.ProductVersion);
         Field(text, "redis_mode", gateway.Topology.IsClusterMode ? "cluster" : "standalone");
         Field(text, "os", RuntimeInformation.OSDescription);
         Field(text, "arch_bits", nint.Size * 8);
-        Field(text, "multiplexing_api", "epoll");
+        Field(text, "multiplexing_api", gateway.Settings.IsPortable || EventLoop.IsPortable ? "select" : "epoll");
         Field(text, "process_id", Environment.ProcessId);
         Field(text, "run_id", gateway.Run.Id);
         Field(text, "tcp_port", gateway.Run.Port);
@@ -139,8 +141,8 @@ internal static class InfoCommand
         {
             Field(text, "master_host", primary.ClientHost);
             Field(text, "master_port", primary.ClientPort);
-            Field(text, "master_link_status", "up");
-            Field(text, "master_sync_in_progress", 0);
+            Field(text, "master_link_status", status.Ready ? "up" : "down");
+            Field(text, "master_sync_in_progress", status.Mode == StoreMode.Blank || gateway.View.State.IsMetadataOnly ? 1 : 0);
             Field(text, "slave_repl_offset", status.Commit.Value);
             Field(text, "slave_read_only", 0);
         }

@@ -8,6 +8,13 @@ namespace AkkaKv.Gateway.Commands;
 /// <summary>The statistics sections of INFO, with Redis's field names.</summary>
 internal static class StatisticsFields
 {
+    /// <summary>Collectors expect these, and what they count never happens here. A figure that is not measured is left out.</summary>
+    private static readonly string[] NeverCounted =
+    [
+        "latest_fork_usec", "total_forks", "migrate_cached_sockets", "slave_expires_tracked_keys",
+        "active_defrag_hits", "active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses",
+    ];
+
     public static void WriteTotals(GatewayContext gateway, StringBuilder text)
     {
         var statistics = gateway.Statistics;
@@ -30,8 +37,8 @@ internal static class StatisticsFields
         Field(text, "pubsub_channels", gateway.Channels[ChannelKind.Channel].Names);
         Field(text, "pubsub_patterns", gateway.Channels[ChannelKind.Pattern].Names);
         Field(text, "pubsubshard_channels", gateway.Channels[ChannelKind.Shard].Names);
-        Field(text, "latest_fork_usec", 0);
-        Field(text, "total_forks", 0);
+        foreach (var name in NeverCounted)
+            Field(text, name, 0);
         Field(text, "tracking_total_keys", gateway.TrackedKeys.Keys);
         Field(text, "tracking_total_items", gateway.TrackedKeys.Copies);
         Field(text, "tracking_total_prefixes", gateway.TrackedKeys.Prefixes);
