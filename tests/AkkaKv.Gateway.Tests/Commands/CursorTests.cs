@@ -63,10 +63,23 @@ public sealed class CursorTests : IDisposable
     {
         var (first, second) = (Do($"{Aggregate} COUNT 5").Items[1].Integer, Open());
 
-        Assert.Equal("[[5], 0]", $"{Do($"FT.CURSOR READ i {first}")}");
+        Assert.Equal("[[0], 0]", $"{Do($"FT.CURSOR READ i {first}")}");
         Assert.Equal(second, Do($"FT.CURSOR READ i {second} COUNT 4").Items[1].Integer);
         Assert.Equal("OK", Do($"FT.CURSOR DEL i {second}").Text);
         Assert.Equal(0, Cursors.Count);
+    }
+
+    [Theory]
+    [InlineData("FT.AGGREGATE i * WITHCURSOR COUNT 5")]
+    [InlineData("FT.AGGREGATE i * LIMIT 0 2 WITHCURSOR COUNT 2")]
+    [InlineData("FT.AGGREGATE i * LOAD 1 @n FILTER @n<3 WITHCURSOR COUNT 2")]
+    [InlineData("FT.AGGREGATE i * GROUPBY 0 REDUCE COUNT 0 WITHCURSOR COUNT 1")]
+    public void Read_without_rows_counts_none_in_both_protocols(string command)
+    {
+        Assert.Equal("[[0], 0]", $"{Do($"FT.CURSOR READ i {Do(command).Items[1]}")}");
+
+        Do("HELLO 3");
+        Assert.EndsWith("results, [], total_results, 0, warning, []], 0]", $"{Do($"FT.CURSOR READ i {Do(command).Items[1]}")}");
     }
 
     [Fact]

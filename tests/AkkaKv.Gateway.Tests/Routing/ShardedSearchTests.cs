@@ -62,7 +62,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
 
         Assert.All(["1", "[2, b, c]", "1"], expected => Assert.Equal(expected, _client.Read().ToString()));
         var page = _client.Read().Items;
-        Assert.Equal(("[1, [n, 3]]", "[[1], 0]"), (page[0].ToString(), Do($"FT.CURSOR READ i {page[1]}")));
+        Assert.Equal(("[1, [n, 3]]", "[[0], 0]"), (page[0].ToString(), Do($"FT.CURSOR READ i {page[1]}")));
         Assert.Equal(0, _fixture.Context.Search.Parts.Add(0));
     }
 

@@ -55,17 +55,18 @@ internal sealed class AggregateResult
     public void Write(ReplyWriter reply, Range page)
     {
         var (start, count) = page.GetOffsetAndLength(Count);
+        var total = start > 0 && count == 0 ? 0 : _total; // As in Redis, a cursor that has no rows left counts none.
         foreach (var isResp3 in reply.PerProtocol())
         {
             if (isResp3) ResultEnvelope.BeginResp3(reply, count, IsExpanded);
-            else ResultEnvelope.BeginResp2(reply, _total, count);
+            else ResultEnvelope.BeginResp2(reply, total, count);
             for (ReadOnlySpan<byte> rows = _rows.AsSpan(_offsets[start].._offsets[start + count]); !rows.IsEmpty;)
             {
                 if (isResp3) WriteResp3(reply, ref rows);
                 else ReplyTranscoder.Copy(ref rows, reply);
             }
 
-            if (isResp3) ResultEnvelope.EndResp3(reply, _total);
+            if (isResp3) ResultEnvelope.EndResp3(reply, total);
         }
     }
 
