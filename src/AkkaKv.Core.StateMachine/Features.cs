@@ -92,6 +92,7 @@ internal sealed record Features
         LimitsIndexingByHeap = true,
         ChangesExpiryAlone = true,
         CorrectsTime = true,
+        HasStrictFilters = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -265,6 +266,9 @@ internal sealed record Features
 
     /// <summary>The state has a <see cref="State.StateParts.ClockLead"/>, and a recovery can set its time back (rule R14).</summary>
     public bool CorrectsTime { get; private init; }
+
+    /// <summary>The FILTER of a new index treats absent fields as Redis 8 does, and has a form that level 7 cannot decode.</summary>
+    public bool HasStrictFilters { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

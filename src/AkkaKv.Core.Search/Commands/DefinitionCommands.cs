@@ -107,8 +107,12 @@ internal sealed class FtCreate() : DefinitionCommand(
         if (x.GetIndexes().Find(x[1]).IsFound) return "Index already exists";
         if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
         var reader = new ArgumentReader(x.Arguments, first: 2);
-        var rules = x.Log.CommonFeatures.HasExtendedDefinitions ? TextRules.Unicode : TextRules.Ascii;
-        var definition = SchemaParser.ReadDefinition(ref reader, budget, x.Features) with { Rules = rules };
+        var (definition, common) = (SchemaParser.ReadDefinition(ref reader, budget, x.Features), x.Log.CommonFeatures);
+        definition = definition with
+        {
+            Rules = common.HasExtendedDefinitions ? TextRules.Unicode : TextRules.Ascii,
+            IsFilterStrict = common.HasStrictFilters && definition.FilterText is not null,
+        };
         return reader.Error ?? Authorize(x, definition, budget) ?? Define(ref x, x[1], definition, budget);
     }
 }

@@ -13,6 +13,9 @@ internal ref struct DefinitionCodec
     /// <summary>Is stored instead of the <see cref="VectorAlgorithm"/> if the field has <see cref="VamanaOptions"/>.</summary>
     private const int VamanaCode = 2;
 
+    /// <summary>Precedes a filter with <see cref="IndexDefinition.IsFilterStrict"/>. Any other has 1, and 0 stands for none.</summary>
+    private const int StrictFilterCode = 2;
+
     // A definition is decoded wherever it is needed, and is charged by its length. A counted repetition in a regular expression can be
     // thousands of times as large as its text, so the paths share a budget: this much for each byte, and for some more bytes.
     private const int ElementsPerByte = 64;
@@ -29,7 +32,8 @@ internal ref struct DefinitionCodec
         output.WriteVarint((long)definition.Rules);
         output.WriteVarint(definition.KeyType == ItemType.Json ? 1 : 0);
         Write(output, definition.Prefixes);
-        Write(output, definition.FilterText is null ? [] : [definition.FilterText]);
+        output.WriteVarint(definition.FilterText is null ? 0 : definition.IsFilterStrict ? StrictFilterCode : 1);
+        if (definition.FilterText is not null) output.WriteCounted(definition.FilterText);
         output.WriteVarint((long)definition.Options);
         output.WriteCounted(Encoding.ASCII.GetBytes(definition.Language));
         output.WriteVarint(BitConverter.DoubleToInt64Bits(definition.Score));
@@ -50,12 +54,14 @@ internal ref struct DefinitionCodec
         var rules = (TextRules)codec.TakeNumber(int.MaxValue);
         if (!Enum.IsDefined(rules)) return null;
         var keyType = codec.TakeNumber(1) == 1 ? ItemType.Json : ItemType.Hash;
+        var (prefixes, filterCode) = (codec.TakeList(), codec.TakeNumber(StrictFilterCode));
         var definition = new IndexDefinition
         {
             Rules = rules,
             KeyType = keyType,
-            Prefixes = codec.TakeList(),
-            FilterText = codec.TakeNumber(1) == 0 ? null : codec.TakeBytes(),
+            Prefixes = prefixes,
+            FilterText = filterCode == 0 ? null : codec.TakeBytes(),
+            IsFilterStrict = filterCode == StrictFilterCode,
             Options = (IndexOptions)codec.TakeNumber(((int)IndexOptions.SkipInitialScan * 2) - 1),
             Language = BoundedText.Ascii(codec.TakeBytes(), SchemaParser.BytesMax),
             Score = codec.TakeDouble(),

@@ -41,7 +41,8 @@ internal sealed class DocumentFilter : IExpressionScope
     public bool? Accepts(CollectionItem document, WorkBudget outer)
     {
         var work = Math.Min(Limits.CommandElementsMax, Work + (WorkPerByte * (document.Key.Length + document.Elements.Bytes)));
-        var (evaluation, row) = (new Evaluation(outer.NewStep(work)), new Value[_properties.Count]);
+        var evaluation = new Evaluation(outer.NewStep(work)) { IsStrict = _definition.IsFilterStrict };
+        var row = new Value[_properties.Count];
         for (var i = 0; i < row.Length && !evaluation.IsStopped; i++)
         {
             row[i] = _properties[i].Path is { } path

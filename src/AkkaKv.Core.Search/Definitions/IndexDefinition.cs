@@ -32,6 +32,9 @@ internal sealed record IndexDefinition
     /// <summary>The expression of FILTER; null if there is none.</summary>
     public byte[]? FilterText { get; init; }
 
+    /// <summary>See <see cref="Expressions.Evaluation.IsStrict"/>. An index keeps this, because its documents must not change.</summary>
+    public bool IsFilterStrict { get; init; }
+
     /// <summary>The parsed <see cref="FilterText"/>, which only <see cref="DefinitionCodec.Decode"/> sets.</summary>
     public DocumentFilter? Filter { get; init; }
 
@@ -72,8 +75,8 @@ internal sealed record IndexDefinition
     public bool HasDocumentLanguages => Rules != TextRules.Ascii && LanguageField is not null;
 
     /// <summary>Returns false if a store with these features may have servers that cannot decode the definition.</summary>
-    public bool IsSupportedBy(Features features) =>
-        features.HasExtendedDefinitions || (Rules == TextRules.Ascii && Fields.All(static field => field.Vector?.Vamana is null));
+    public bool IsSupportedBy(Features features) => (features.HasStrictFilters || !IsFilterStrict)
+        && (features.HasExtendedDefinitions || (Rules == TextRules.Ascii && Fields.All(static field => field.Vector?.Vamana is null)));
 
     public IndexField? FindField(ReadOnlySpan<byte> name)
     {

@@ -15,6 +15,17 @@ internal class Evaluation(WorkBudget budget)
 
     public bool IsStopped => Error is not null || budget.IsExhausted;
 
+    /// <summary>
+    /// True if an absent property is not null, as in the FILTER of an index in Redis 8: a comparison with it is false, and so is the
+    /// property itself as an operand of a logical operator. Calculating with it, negating it and any function but <c>exists</c> fail.
+    /// </summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>Returns true for an absent property under <see cref="IsStrict"/>.</summary>
+    public bool Lacks(in Value value) => IsStrict && value.Kind == ValueKind.Missing;
+
+    public Value FailForAbsence() => Fail("A property is absent");
+
     /// <param name="error">Null for no failure.</param>
     public Value Fail(string? error)
     {

@@ -21,8 +21,12 @@ internal sealed class Property(int column) : Expression
 
 internal sealed class Negation(Expression operand) : Expression
 {
-    public override Value Evaluate(Value[] row, Evaluation evaluation) =>
-        Value.Of(evaluation.Budget.Visit(1) && !operand.Evaluate(row, evaluation).IsTrue);
+    public override Value Evaluate(Value[] row, Evaluation evaluation)
+    {
+        if (!evaluation.Budget.Visit(1)) return Value.Of(false);
+        var value = operand.Evaluate(row, evaluation);
+        return evaluation.Lacks(value) ? evaluation.FailForAbsence() : Value.Of(!value.IsTrue);
+    }
 }
 
 /// <summary>Binary operators that are applied from left to right. A long sum or disjunction is one node, and needs no recursion.</summary>
@@ -38,6 +42,7 @@ internal sealed class OperatorChain(Expression first, (Operator Operator, Expres
             {
                 Operator.And => Value.Of(value.IsTrue && operand.Evaluate(row, evaluation).IsTrue),
                 Operator.Or => Value.Of(value.IsTrue || operand.Evaluate(row, evaluation).IsTrue),
+                < Operator.Add when evaluation.Lacks(value) => Value.Of(false), // The other operand is skipped, and cannot fail.
                 _ => Operators.Apply(next, value, operand.Evaluate(row, evaluation), evaluation),
             };
         }
@@ -49,8 +54,11 @@ internal sealed class OperatorChain(Expression first, (Operator Operator, Expres
 /// <summary>The function <c>case</c>, which evaluates only the argument that it returns.</summary>
 internal sealed class Choice(Expression condition, Expression ifTrue, Expression ifFalse) : Expression
 {
-    public override Value Evaluate(Value[] row, Evaluation evaluation) =>
-        (evaluation.Budget.Visit(1) && condition.Evaluate(row, evaluation).IsTrue ? ifTrue : ifFalse).Evaluate(row, evaluation);
+    public override Value Evaluate(Value[] row, Evaluation evaluation)
+    {
+        var value = evaluation.Budget.Visit(1) ? condition.Evaluate(row, evaluation) : Value.Null;
+        return evaluation.Lacks(value) ? value : (value.IsTrue ? ifTrue : ifFalse).Evaluate(row, evaluation);
+    }
 }
 
 internal sealed class Call(Function function, Expression[] arguments) : Expression
@@ -62,7 +70,12 @@ internal sealed class Call(Function function, Expression[] arguments) : Expressi
         if (!evaluation.Budget.Visit(function.Cost + arguments.Length)) return default;
         var few = default(FewValues);
         var values = arguments.Length <= FewArguments ? few[..arguments.Length] : new Value[arguments.Length].AsSpan();
-        for (var i = 0; i < values.Length; i++) values[i] = arguments[i].Evaluate(row, evaluation);
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = arguments[i].Evaluate(row, evaluation);
+            if (evaluation.Lacks(values[i]) && function.Name != Function.Exists) return evaluation.FailForAbsence();
+        }
+
         for (var i = 0; i < Math.Min(values.Length, function.Parameters.Length); i++)
         {
             var (parameter, kind) = (function.Parameters[i], values[i].Kind);

@@ -15,10 +15,11 @@ internal sealed record Function(string Name, string Parameters, int Cost, Functi
 {
     public const char Text = 's';
     public const char Any = '*';
+    public const string Exists = "exists";
 
     private static readonly Function[] Basic =
     [
-        new("exists", "*", 0, static (arguments, _) => Value.Of(!arguments[0].IsNull)),
+        new(Exists, "*", 0, static (arguments, _) => Value.Of(!arguments[0].IsNull)),
         .. NumberFunctions.All, .. TextFunctions.All, .. TimeFunctions.All,
     ];
 

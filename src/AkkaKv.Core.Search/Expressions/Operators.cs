@@ -32,6 +32,7 @@ internal static class Operators
     public static Value Apply(Operator operation, in Value left, in Value right, Evaluation evaluation)
     {
         var isComparison = operation < Operator.Add;
+        if (evaluation.Lacks(left) || evaluation.Lacks(right)) return isComparison ? Value.Of(false) : evaluation.FailForAbsence();
         if (left.IsNull || right.IsNull)
         {
             // An absent property equals NULL, and fails every comparison with a value.

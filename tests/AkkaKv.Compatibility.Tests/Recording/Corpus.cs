@@ -71,7 +71,9 @@ internal static partial class Corpus
         if (RecordingWorkload.FillIndexes(client, "corpus"))
         {
             client.Do("FT.DROPINDEX", "corpus:prose"); // A rolling upgrade runs the corpus several times.
+            client.Do("FT.DROPINDEX", "corpus:settled");
             client.RequireAll(Parse("""
+                FT.CREATE corpus:settled PREFIX 1 corpus:prose: FILTER "@paid==@due || exists(@l)" SCHEMA l TAG
                 FT.CREATE corpus:prose PREFIX 1 corpus:prose: LANGUAGE french LANGUAGE_FIELD l NOHL SCHEMA t TEXT PHONETIC dm:fr
                 HSET corpus:prose:1 t "l\xe2\x80\x99animal\xc2\xa0chantait"
                 HSET corpus:prose:2 t "zwei Kinder\xe2\x80\xa6" l german

@@ -5,10 +5,11 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
-/// <summary>An index keeps its text rules, and no store gets a definition that a server of its feature level could not decode.</summary>
+/// <summary>An index keeps its rules, and no store gets a definition that a server of its feature level could not decode.</summary>
 public sealed class DefinitionLevelTests
 {
     private const string Create = "FT.CREATE i LANGUAGE german SCHEMA t TEXT";
+    private const string CreateFiltered = "FT.CREATE i FILTER @paid==@due SCHEMA n NUMERIC";
     private const string AddVamana = "FT.ALTER i SCHEMA ADD v VECTOR SVS-VAMANA 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
 
     [Fact]
@@ -66,6 +67,50 @@ public sealed class DefinitionLevelTests
         Assert.Equal(
             [TextRules.Ascii, TextRules.Ascii, TextRules.Unicode],
             "imported i later".Split().Select(name => last.State.Indexes.Catalog.Find(TestLog.Bytes(name))!.Index.Definition.Rules));
+    }
+
+    [Fact]
+    public void Filter_of_level_7_keeps_its_documents_through_a_change_a_snapshot_and_a_backup()
+    {
+        var old = new SearchStore(TestLog.AtLevel(FeatureLevel.V7));
+        old.Do(CreateFiltered);
+        old.Do("HSET before n 1");
+
+        old.Log.RaiseTo(FeatureLevel.Current);
+        old.Do("HSET later n 1");
+        Assert.Equal(["before", "later"], old.Keys("*").Split().Order());
+        Assert.Equal("OK", old.Do("FT.ALTER i SCHEMA ADD t TAG"));
+        old.Log.Reload();
+        var restored = new SearchStore();
+        Assert.Equal("2", RestoreOf(old).RunOn(restored.Log));
+        restored.Settle();
+        Assert.Equal(["before", "later"], restored.Keys("*").Split().Order());
+
+        restored.Do("FT.DROPINDEX i");
+        restored.Do(CreateFiltered);
+        restored.Do("FT.ALTER i SCHEMA ADD t TAG");
+        restored.Log.Reload();
+        restored.Settle();
+        Assert.Equal("", restored.Keys("*"));
+        Assert.Contains("an index definition is malformed", Stage(restored, TestLog.AtLevel(FeatureLevel.V7)));
+    }
+
+    [Fact]
+    public void Deployment_uses_the_old_filter_until_its_last_shard_is_upgraded()
+    {
+        using var deployment = new SearchDeployment();
+        var last = TestLog.AtLevel(FeatureLevel.V7);
+        deployment.Shards.Add(last);
+        deployment.Converge();
+        deployment.Define(CreateFiltered);
+
+        last.RaiseTo(FeatureLevel.Current);
+        deployment.Shards.RunUntil(() => deployment.Shards[0].State.Context.CommonFeatures == Features.Current);
+        deployment.Define("FT.CREATE later FILTER @paid==@due SCHEMA n NUMERIC");
+
+        Assert.Equal(
+            [false, true],
+            "i later".Split().Select(name => last.State.Indexes.Catalog.Find(TestLog.Bytes(name))!.Index.Definition.IsFilterStrict));
     }
 
     private static TestRestore RestoreOf(SearchStore source) => new(1, ["REPLACE"], TestRestore.RecordsOf(source.Log.State));

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
@@ -33,6 +34,43 @@ public sealed class DocumentFilterTests
     [InlineData("@m", "a")]
     public void Absent_fields_fail_comparisons_and_numeric_fields_are_numbers(string filter, string keys) => Assert.Equal(
         keys, new SearchStore($"FT.CREATE i FILTER `{filter}` SCHEMA n NUMERIC m NUMERIC", "HSET a t x n 10 m 9", "HSET b m 0").Keys("*"));
+
+    /// <summary>The document has <c>one</c>, but neither <c>a</c> nor <c>b</c>.</summary>
+    [Theory]
+    [InlineData("@a == @b", true, false)]
+    [InlineData("@a == NULL", true, false)]
+    [InlineData("NULL == @a", true, false)]
+    [InlineData("@a != @b || @a < @b || @a <= @b || @a > @b || @a >= @b", false, false)]
+    [InlineData("@a != 1 || @a < 1 || 1 > @a || 1 != @a || @a != NULL", false, false)]
+    [InlineData("!(@a == @b)", false, true)]
+    [InlineData("!(@a == 1)", true, true)]
+    [InlineData("@a || @one", true, true)]
+    [InlineData("!(@one && @a)", true, true)]
+    [InlineData("!exists(@a)", true, true)]
+    [InlineData("!@a", true, false)]
+    [InlineData("@a + 1 > 0 || @one", true, false)]
+    [InlineData("1 * @a != 1", true, false)]
+    [InlineData("@one || @a + 1", true, true)]
+    [InlineData("@a == lower(@b) || @one", true, true)]
+    [InlineData("lower(@a) == lower(@b)", true, false)]
+    [InlineData("!startswith(@a, 'x')", true, false)]
+    [InlineData("format('%s%s', @one, @a) != ''", true, false)]
+    [InlineData("!exists(abs(@a))", true, false)]
+    [InlineData("case(@a, 1, 1)", true, false)]
+    [InlineData("case(@a, 1, 1) || @one", true, true)]
+    [InlineData("case(exists(@a), @a + 1, 1)", true, true)]
+    public void Absent_fields_follow_Redis_from_level_8(string filter, bool isTakenAtLevel7, bool isTaken)
+    {
+        Assert.Equal((isTakenAtLevel7, isTaken), (Takes(FeatureLevel.V7), Takes(FeatureLevel.V8)));
+
+        bool Takes(int level)
+        {
+            var store = new SearchStore(TestLog.AtLevel(level));
+            Assert.Equal("OK", store.Do($"FT.CREATE i FILTER `{filter}` SCHEMA a NUMERIC one NUMERIC"));
+            store.Do("HSET k one 1");
+            return store.Keys("*") == "k";
+        }
+    }
 
     [Fact]
     public void Filter_counts_as_memory_and_may_work_only_in_proportion_to_its_text_and_the_document()
