@@ -10,8 +10,8 @@ namespace AkkaKv.Storage.Watching;
 /// <param name="dataFilesMax">The most data files to keep open.</param>
 internal sealed class WatchedFileSystem(IFileSystem files, int dataFilesMax) : IFileSystem
 {
-    private KeptFiles? _kept;
-    private DirectoryWatch? _watch;
+    private volatile KeptFiles? _kept;
+    private volatile DirectoryWatch? _watch;
 
     /// <summary>The length of the reserve. It is not kept open, so that deleting it frees its space.</summary>
     private long _reserveBytes;
@@ -29,19 +29,21 @@ internal sealed class WatchedFileSystem(IFileSystem files, int dataFilesMax) : I
 
     public FileId? Identify(string name) => files.Identify(name);
 
-    /// <summary>Must be the first call that accesses a file. Disposing the result also closes the kept files.</summary>
+    /// <summary>Must precede every change; earlier reads are not watched. Disposing the result also closes the kept files.</summary>
     public IDisposable Lock(string name)
     {
         var kept = new KeptFiles(files, dataFilesMax);
-        (_kept, _watch) = (kept, new DirectoryWatch(kept, Root, RestoreReserve));
+        _kept = kept; // Other threads take the watch as the sign that both are set.
+        _watch = new DirectoryWatch(kept, Root, RestoreReserve);
         return kept;
     }
 
-    public IReadOnlyList<string> List() => ByName(files.List);
+    public IReadOnlyList<string> List() => _watch is null ? files.List() : ByName(files.List);
 
     /// <summary>Never waits, so that cold values and snapshots can be read while their files are lost.</summary>
     public IFile Open(string name)
     {
+        if (_watch is null) return files.Open(name);
         if (!FileNames.IsDataFile(name, out _)) return Kept.Find(name) is { } kept ? new WatchedFile(name, kept, _watch!) : OpenOther(name);
         try
         {
