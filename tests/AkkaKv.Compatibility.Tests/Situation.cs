@@ -46,6 +46,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
         new("eviction that is behind", 7, static state => UseOf(state)?.Pressure == MemoryPressure.Evicting),
         new("hard memory limit", 7, static state => UseOf(state)?.IsAtHardLimit == true),
+        new("lead of the cluster time", 8, static state => state.Parts.ClockLead.Value > 0),
     ];
 
     private static MemoryUse? UseOf(KeyValueState state) => state.MemoryLimits is { } limits ? new MemoryUse(state, limits) : null;

@@ -37,6 +37,7 @@ internal static class MaintenanceRecorder
         }
 
         cluster.Stop(1);
+        if (Fixture.Load(source).Level >= FeatureLevel.V8) SetExpiryByALateClock(cluster, release, $"snapshot-after = 1GiB, {users}");
         var usesLevel7 = Fixture.Load(source).Level >= FeatureLevel.V7;
         if (usesLevel7) cluster[1].Environment["DOTNET_GCHeapHardLimit"] = MemoryLimitWorkload.HeapLimit;
         using (var client = cluster.StartAndConnect(release, $"snapshot-after = 1GiB, {users}"))
@@ -66,6 +67,22 @@ internal static class MaintenanceRecorder
         FixtureRecorder.Archive(fixture, archive);
 
         void Run(params string[] arguments) => release.Run([.. arguments, "--servers", cluster[1].Address]);
+    }
+
+    /// <summary>Logs a lead of the cluster time, and a reply that depends on it.</summary>
+    private static void SetExpiryByALateClock(MixedBuildCluster cluster, ServerBuild release, string settings)
+    {
+        WrongClock.Set(cluster[1], "-1d");
+        using (var client = cluster.StartAndConnect(release, settings))
+        {
+            var expiry = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeSeconds();
+            client.Require("SET", "late", "1", "EXAT", $"{expiry}");
+            var stored = client.Require("EVAL", "return redis.call('EXPIRETIME', KEYS[1]) * redis.call('DEL', KEYS[1])", "1", "late");
+            Assert.InRange(stored.Integer - expiry, 86_000, 86_400);
+        }
+
+        cluster.Stop(1);
+        WrongClock.Correct(cluster[1]);
     }
 
     private static void ChangeSettings(RawClient client) => Corpus.Parse("""

@@ -104,24 +104,16 @@ public sealed class TroubleshootingTests : IDisposable
     /// <summary>The servers start with clocks that are a day ahead, and restart with correct ones. Their values are cold.</summary>
     private async Task CorrectClocksAsync()
     {
-        Prerequisite.RequireLinux("LD_PRELOAD");
-        var library = Directory.GetDirectories("/usr/lib").Select(static folder => $"{folder}/faketime/libfaketimeMT.so.1")
-            .FirstOrDefault(File.Exists);
-        Prerequisite.Require(library is null ? "it needs the package faketime" : null);
-        var cluster = new ProcessCluster(3, "tiering = on, max-memory = 2MiB, max-data = 64MiB");
-        foreach (var variables in cluster.Servers.Select(static server => server.Environment))
-        {
-            (variables["LD_PRELOAD"], variables["FAKETIME"]) = (library!, "+1d");
-
-            // Otherwise the library lets timed waits return at once, and the servers spin.
-            (variables["FAKETIME_DONT_FAKE_MONOTONIC"], variables["FAKETIME_FORCE_MONOTONIC_FIX"]) = ("1", "0");
-        }
-
-        var (person, first) = (await StartFilledAsync(cluster), cluster[1]);
+        var person = Operate(new ProcessCluster(3, "tiering = on, max-memory = 2MiB, max-data = 64MiB"));
+        var (cluster, first) = (person.Cluster, person.Cluster[1]);
+        foreach (var server in cluster.Servers)
+            WrongClock.Set(server, "+1d");
+        await cluster.StartAllAsync();
+        Operator.Fill(first);
         var token = AcquireLock("before");
         KillAll(cluster);
         foreach (var server in cluster.Servers)
-            server.Environment.Remove("LD_PRELOAD");
+            WrongClock.Correct(server);
         await cluster.StartAllAsync();
 
         var inAnHour = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 3600;
