@@ -37,7 +37,7 @@ jobs:
           git config --global --add safe.directory "$PWD"
           dotnet publish src/AkkaKv.Server -p:PublishProfile=native -r linux-${{ matrix.arch }} -o artifacts/app -t:PublishContainer \
             -p:Version="${GITHUB_REF_NAME#v}" -p:ContainerArchiveOutputPath="$PWD/artifacts/release/image.tar.gz"
-          cp artifacts/app/akkakv artifacts/release
+          cp artifacts/app/akkakv artifacts/app/THIRD-PARTY-NOTICES.txt artifacts/release
       - name: Check the version of glibc that docs/install.md names
         run: test "$(objdump -T artifacts/release/akkakv | grep -o 'GLIBC_[0-9.]*' | sort -V | tail -1)" = GLIBC_2.34
       - uses: actions/upload-artifact@v4
@@ -144,7 +144,10 @@ jobs:
         with:
           pattern: linux-*
       - run: |
-          for arch in x64 arm64; do cp "linux-$arch/akkakv" "akkakv-linux-$arch"; done
+          for arch in x64 arm64; do
+            cp "linux-$arch/akkakv" "akkakv-linux-$arch"
+            cp "linux-$arch/THIRD-PARTY-NOTICES.txt" "akkakv-linux-$arch.THIRD-PARTY-NOTICES.txt"
+          done
           sha256sum akkakv-linux-* >SHA256SUMS
           options=(--repo "$GITHUB_REPOSITORY" --verify-tag --notes "See CHANGELOG.md.")
           if [[ $GITHUB_REF_NAME == *-* ]]; then options+=(--prerelease); fi
