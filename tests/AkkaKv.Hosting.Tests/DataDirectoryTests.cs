@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace AkkaKv.Hosting.Tests;
 
 /// <summary>What a running server does when its files are deleted, and when it is to erase deleted values from them.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xUnit disposes the tests through IAsyncLifetime.")]
 public sealed class DataDirectoryTests : IAsyncLifetime
 {
     private readonly EmbeddedServers _servers = new();

@@ -30,6 +30,7 @@ step() {
 
 must release install akkakv "$chart" "${small[@]}" "${patiently[@]}"
 log_in
+eventually client_in akkakv-0-2 --servers localhost:6379 PING
 expect "forwarded port" PONG "$(client_in akkakv-0-2 --servers localhost:6379 PING)"
 mkfifo writer.in
 # The console exits while no server is ready, as when the only one restarts.

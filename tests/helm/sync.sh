@@ -19,6 +19,7 @@ expect "a first sync without numbers" Refused "$(synchronize)"
 expect "the first sync" Failed "$(synchronize --set replicas=3,shards=1,redisCluster=true)"
 expect "the Job that creates the store" Complete "$(run_job init)"
 set_data
+eventually client_in akkakv-0-2 --servers localhost:6379 PING
 expect "forwarded port" PONG "$(client_in akkakv-0-2 --servers localhost:6379 PING)"
 expect "a sync that scales" Complete "$(synchronize --set replicas=1,shards=2,redisCluster=true)"
 expect "a sync without shards" Refused "$(synchronize --set replicas=1,redisCluster=true)"

@@ -20,7 +20,7 @@ internal static class PersistenceFields
             : gateway.Search.MustEraseFiles ? ErasureStage.Indexes
             : ErasureStage.None;
         var (status, storage) = (gateway.View.Status, gateway.View.ReadStorage());
-        Field(text, "loading", status.Ready ? 0 : 1);
+        Field(text, "loading", status.Ready && gateway.UsersMonitor.HasCaughtUp ? 0 : 1);
         Field(text, "async_loading", 0);
         var saved = Math.Max(status.Snapshot.Value, gateway.Backups.SavedIndex);
         Field(text, "rdb_changes_since_last_save", Math.Max(0, gateway.View.State.AppliedIndex.Value - saved)); // In log entries.
