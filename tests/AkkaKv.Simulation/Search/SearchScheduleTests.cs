@@ -31,6 +31,10 @@ public sealed class SearchScheduleTests(ITestOutputHelper output)
         };
         Schedules.AssertAllPass(from: 1, count: 4, new ScheduleOptions { Mutant = cache }, Count);
 
+        // Rare events come and go with any change of the schedules, so further seeds run until each has occurred.
+        for (var seed = 980_245UL; seed < 980_545 && counts.Values.Min() < 3; seed += 4)
+            Schedules.AssertAllPass(from: seed, count: 4, new ScheduleOptions { Searches = true }, Count);
+
         var coverage = $"{string.Join(", ", counts)}, {snapshots} snapshots, {faults} faults, {evicted} evicted keys";
         output.WriteLine(coverage);
         Assert.True(
