@@ -40,7 +40,7 @@ public sealed class ReleasedDataTests : IDisposable
         Assert.All(File.ReadAllLines(fixture.Users), line => Assert.NotNull(state.Users?.Find(line.Split(' ')[1])));
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(ReleasesOnAServer))]
     public void Server_recovers_the_snapshot_and_the_log_after_it(string release)
     {

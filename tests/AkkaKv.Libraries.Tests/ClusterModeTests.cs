@@ -6,7 +6,7 @@ namespace AkkaKv.Libraries.Tests;
 /// <summary>Tests StackExchange.Redis as a cluster client. The mode restricts commands, so the test has its own servers.</summary>
 public sealed class ClusterModeTests
 {
-    [Fact]
+    [HeavyFact]
     public async Task Store_enters_cluster_mode_by_a_rolling_restart_and_its_clients_survive_the_leader()
     {
         using var cluster = new ProcessCluster(3, LibraryFixture.Settings);

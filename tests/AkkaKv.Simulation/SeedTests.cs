@@ -100,7 +100,7 @@ public sealed class SeedTests
         Assert.True(Math.Min(executed, aborted) > 100, $"only {executed} transactions were executed and {aborted} aborted");
     }
 
-    [Fact]
+    [HeavyFact]
     public void Scripts_have_the_same_effect_and_cost_on_every_server_in_every_schedule()
     {
         var (values, errors, messages, large) = (0, 0, 0, 0);

@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation;
 /// <summary>Tests staging (rule R26) under all faults.</summary>
 public sealed class StagingScheduleTests
 {
-    [Fact]
+    [HeavyFact]
     public void Restores_are_atomic_and_abandoned_areas_expire_in_every_schedule()
     {
         var (committed, repeated, snapshots) = (0, 0, 0);

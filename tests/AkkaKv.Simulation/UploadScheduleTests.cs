@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation;
 /// <summary>Tests uploads (rule R28) under all faults, with chunks so small that most commands need several.</summary>
 public sealed class UploadScheduleTests
 {
-    [Fact]
+    [HeavyFact]
     public void Uploaded_commands_are_linearizable_and_abandoned_uploads_expire_in_every_schedule()
     {
         var (executed, snapshots) = (0, 0);

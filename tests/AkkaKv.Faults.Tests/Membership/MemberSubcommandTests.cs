@@ -5,7 +5,7 @@ namespace AkkaKv.Faults.Tests.Membership;
 /// <summary>Tests a read replica and the <c>member</c> subcommands with real servers.</summary>
 public sealed class MemberSubcommandTests
 {
-    [Fact]
+    [HeavyFact]
     public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()
     {
         using var cluster = new ProcessCluster(2, Patience.Leader, new() { Configured = 1 });

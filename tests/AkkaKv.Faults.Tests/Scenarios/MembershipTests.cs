@@ -9,7 +9,7 @@ public sealed class MembershipTests
     private const string Joined = "has joined the Akka.NET cluster";
     private const string Removed = "is removed from the cluster";
 
-    [Fact]
+    [HeavyFact]
     public async Task Leader_returns_to_the_singleton_and_a_downed_server_keeps_its_clients()
     {
         using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: $"down-after = 500ms, {Patience.Requests}"));

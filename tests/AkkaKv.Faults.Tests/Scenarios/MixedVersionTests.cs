@@ -5,7 +5,7 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>Tests rule R22 with real servers. Most of the time goes into starting servers.</summary>
 public sealed class MixedVersionTests
 {
-    [Fact]
+    [HeavyFact]
     public async Task Mixed_versions_serve_under_either_leader_and_new_commands_work_once_all_are_upgraded()
     {
         using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: Patience.Requests, IsMixed: true));

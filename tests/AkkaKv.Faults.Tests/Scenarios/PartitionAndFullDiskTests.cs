@@ -16,7 +16,7 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     /// A server that reaches no peer must not form its own Akka.NET cluster. Replication and failover would work regardless, so only its
     /// log shows when it joins.
     /// </summary>
-    [SkippableFact]
+    [HeavyFact]
     public Task Server_that_started_while_isolated_joins_the_majority_later() => RunScenarioAsync(IsolateLeader, async () =>
     {
         var isolated = Cluster.Servers[0];

@@ -48,7 +48,7 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
         Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the resumed server: {read}");
     });
 
-    [Fact]
+    [HeavyFact]
     public Task Rolling_restart_fails_no_request_at_the_other_servers() => RunScenarioAsync(async () =>
     {
         await using var probe = new StallProbe(Cluster.Servers);
@@ -63,7 +63,7 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
     });
 
     /// <summary>Without partitions the other faults are still checked, but the test then counts as skipped.</summary>
-    [SkippableFact]
+    [HeavyFact]
     public async Task History_is_linearizable_under_a_series_of_faults()
     {
         await RunScenarioAsync(RunSeriesAsync);

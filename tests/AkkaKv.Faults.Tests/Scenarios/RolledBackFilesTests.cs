@@ -11,7 +11,7 @@ public sealed partial class RolledBackFilesTests(RolledBackFilesTests.Fixture fi
     : ScenarioBase(fixture, output), IClassFixture<RolledBackFilesTests.Fixture>
 {
     /// <summary>Hazard H33: the files are valid but outdated. Only a leader that has seen later acknowledgments can detect that.</summary>
-    [Theory]
+    [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Server_detects_that_its_files_were_rolled_back(bool isOlderThanTheEpoch) => RunScenarioAsync(async () =>

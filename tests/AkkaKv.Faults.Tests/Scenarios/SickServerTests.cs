@@ -26,7 +26,7 @@ public sealed class SickServerTests(ScenarioFixture fixture, ITestOutputHelper o
     [SkippableFact]
     public Task Vanished_leader_does_not_stop_the_others() => RunAsync(ClusterFault.VanishLeader, static victim => !victim.IsRunning);
 
-    [SkippableFact]
+    [HeavyFact]
     public Task Cluster_recovers_from_a_restart_of_its_leader_while_the_successors_disk_hangs() =>
         RunAsync(ClusterFault.HangSuccessorDisk, static victim => victim.Disk.HasDelayedSync);
 

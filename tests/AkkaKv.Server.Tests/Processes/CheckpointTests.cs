@@ -16,7 +16,7 @@ public sealed class CheckpointTests : ProcessTestBase
     private long _batches;
 
     /// <summary>Between two kills, more than half of the keys are overwritten.</summary>
-    [Fact]
+    [HeavyFact]
     public async Task Directory_equals_the_acknowledged_writes_after_kills_during_checkpoints()
     {
         var server = await StartServerAsync(Settings);
@@ -58,7 +58,7 @@ public sealed class CheckpointTests : ProcessTestBase
         await StartAndCompareAsync(server);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Lost_disk_is_refilled_by_servers_whose_data_files_are_damaged()
     {
         var cluster = NewCluster(3);

@@ -13,7 +13,7 @@ public sealed class IndexRestartTests : ProcessTestBase
 
     private const string Query = "FT.SEARCH i w7|changed WITHSCORES RETURN 1 n LIMIT 0 200";
 
-    [Fact]
+    [HeavyFact]
     public async Task Index_starts_from_its_file_or_without_a_damaged_one_and_deletes_it_when_dropped()
     {
         var server = await StartServerAsync();

@@ -6,7 +6,7 @@ public sealed class PreloadingTests : ProcessTestBase
     private const int Offset = 70_000;
     private static readonly List<int> Keys = [.. Enumerable.Range(0, 2_000)];
 
-    [Fact]
+    [HeavyFact]
     public async Task A_server_without_tiering_serves_before_its_values_are_loaded_and_keeps_only_a_damaged_one_on_disk()
     {
         var server = await StartServerAsync("log-segment-size = 16MiB");

@@ -12,7 +12,7 @@ namespace AkkaKv.Server.Tests.Processes;
 /// <summary>Recovering a cluster from one server's data.</summary>
 public sealed class RecoverTests : ProcessTestBase
 {
-    [Fact]
+    [HeavyFact]
     public async Task Survivor_keeps_its_data_and_grows_again_while_the_old_majority_returns()
     {
         var cluster = NewCluster(3);

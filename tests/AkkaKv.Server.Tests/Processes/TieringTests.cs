@@ -8,7 +8,7 @@ public sealed class TieringTests : ProcessTestBase
     private const int Keys = 2_000;
     private const string Settings = "tiering = on, max-memory = 2MiB";
 
-    [Fact]
+    [HeavyFact]
     public async Task Data_beyond_memory_survives_a_lost_leader_and_damaged_values()
     {
         var cluster = NewCluster(3, Settings);

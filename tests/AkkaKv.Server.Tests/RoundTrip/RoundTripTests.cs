@@ -5,7 +5,7 @@ namespace AkkaKv.Server.Tests.RoundTrip;
 
 public sealed class RoundTripTests : ProcessTestBase
 {
-    [Theory]
+    [HeavyTheory]
     [InlineData(1)]
     public async Task Content_is_equal_after_backup_and_restore_and_after_export_and_replay(int seed)
     {

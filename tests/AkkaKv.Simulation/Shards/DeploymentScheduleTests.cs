@@ -10,7 +10,7 @@ public sealed class DeploymentScheduleTests
 {
     public static TheoryData<string> Mutants => [.. DeploymentMutant.All.Select(static mutant => mutant.Name)];
 
-    [Fact]
+    [HeavyFact]
     public void Each_slot_has_one_server_and_keys_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
@@ -30,7 +30,7 @@ public sealed class DeploymentScheduleTests
             and { DefinitionCopies: >= 50, AcknowledgedDefinitions: >= 10 };
     }
 
-    [Fact]
+    [HeavyFact]
     public void Documents_filters_and_sketches_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
