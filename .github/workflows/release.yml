@@ -120,6 +120,22 @@ jobs:
           path: artifacts/release
       - run: chmod +x artifacts/release/akkakv && PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/seaweedfs/bin" .ci/s3 artifacts/release
 
+  machines:
+    needs: executable
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/download-artifact@v4
+        with:
+          name: linux-x64
+          path: artifacts/release
+      - run: sudo apt-get update && sudo apt-get install --yes btrfs-progs xfsprogs
+      - run: chmod +x artifacts/release/akkakv && sudo --preserve-env env "PATH=$PATH" .ci/machines artifacts/release
+
   wine:
     runs-on: ubuntu-latest
     # The check is made with Debian's build of Wine.
@@ -134,7 +150,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD" && .ci/wine
 
   downloads:
-    needs: [ci, long, native, upgrade, differential, s3, wine]
+    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -156,7 +172,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
 
   packages:
-    needs: [ci, long, native, upgrade, differential, s3, wine]
+    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -170,7 +186,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: [ci, long, native, upgrade, differential, s3, wine]
+    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:
