@@ -152,6 +152,12 @@ internal sealed record GatewaySettings
     /// <summary>The file that ACL LOAD reads and ACL SAVE writes; null if there is none.</summary>
     public string? UsersFile { get; init; }
 
+    /// <summary>The full path of the configuration file, for INFO; empty if there is none.</summary>
+    public string ConfigurationFile { get; init; } = "";
+
+    /// <summary>The full path of the data directory, for CONFIG GET.</summary>
+    public string DataDirectory { get; init; } = "";
+
     /// <summary>The directory in which vector graphs are saved; null to save none.</summary>
     public string? GraphDirectory { get; init; }
 

@@ -143,6 +143,8 @@ internal sealed class ServerActors
             IdleTimeout = options.ClientIdleTimeout,
             Users = store.Users,
             UsersFile = options.UsersFile.Length == 0 ? null : options.UsersFile,
+            ConfigurationFile = options.Source.File ?? "",
+            DataDirectory = Path.GetFullPath(options.DataDirectory),
             GraphDirectory = Path.Combine(options.DataDirectory, "graphs"),
             IndexDirectory = Path.Combine(options.DataDirectory, "indexes"),
             FindFreeBytes = store.FindFreeBytes,

@@ -89,6 +89,27 @@ public sealed class StorageStatusTests
         Assert.Contains("aof_current_rewrite_time_sec:-1\r\naof_last_bgrewrite_status:ok", info, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Collectors_find_the_paths_and_figures_that_add_up_as_in_Redis()
+    {
+        await using var server = await EmbeddedServers.StartTestServerAsync(static options =>
+            options with { Source = options.Source with { File = "/etc/akkakv/akkakv.conf" } });
+        var store = server.Store;
+        await WriteAsync(store, keys: 2);
+        await CheckpointAsync(store);
+
+        var info = (await store.ExecuteAsync("INFO", [])).AsString()!;
+        var directory = (await store.ExecuteAsync("CONFIG", ["GET", "dir"])).AsList()[1].AsString();
+
+        Assert.Equal(Path.GetFullPath(store.Options.DataDirectory), directory);
+        Assert.Contains("\nconfig_file:/etc/akkakv/akkakv.conf\r", info, StringComparison.Ordinal);
+        Assert.Equal(2, FieldOf(info, "used_memory_dataset") / ValueBytes);
+        Assert.Equal(FieldOf(info, "used_memory"), FieldOf(info, "used_memory_dataset") + FieldOf(info, "used_memory_overhead"));
+        Assert.InRange(FieldOf(info, "used_memory_startup"), 0, FieldOf(info, "used_memory_overhead"));
+        Assert.InRange(FieldOf(info, "used_memory_peak"), FieldOf(info, "used_memory"), FieldOf(info, "used_memory_rss"));
+        Assert.InRange(FieldOf(info, "aof_current_size"), FieldOf(info, "aof_base_size") + 1, long.MaxValue);
+    }
+
     private static long FieldOf(string info, string field) =>
         long.Parse(Regex.Match(info, $@"\n{field}:(\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
 

@@ -10,7 +10,7 @@ internal static class TimeReset
 {
     /// <summary>Returns why the state cannot get this timestamp, as a clause; null if it can.</summary>
     public static string? FindProblem(KeyValueState state, long timestamp) =>
-        state.Timestamp <= timestamp ? "the log is not ahead of this machine's clock. If the servers' time is, start all of them again"
+        state.Timestamp <= timestamp ? "the log is not ahead of this machine's clock. Start all servers again: they resume from its time"
         : !state.Features.CorrectsTime ? $"the store needs feature level {FeatureLevel.V8}. Upgrade all its servers first"
         : state.Shard?.IsMoving == true ? "the shard is moving slots. Start it again, and let the move end or cancel it"
         : null;
@@ -27,7 +27,7 @@ internal static class TimeReset
             // A search index would read the values. The new cluster builds its own.
             table.Observer = null;
             foreach (var item in listItems(table).Where(static item => item.DueAt != Item.NoExpiry))
-                Advance(state.OpenForRestore(database), item.Key.ToArray(), milliseconds);
+                MakeExpiriesEarlier(state.OpenForRestore(database), item.Key.ToArray(), milliseconds);
         }
 
         parts.ScriptClock.SetBack(timestamp);
@@ -36,8 +36,7 @@ internal static class TimeReset
         state.ResetTimestamp(timestamp);
     }
 
-    /// <summary>Makes the expiries of one key earlier.</summary>
-    private static void Advance(Keyspace keyspace, byte[] key, long milliseconds)
+    private static void MakeExpiriesEarlier(Keyspace keyspace, byte[] key, long milliseconds)
     {
         var target = keyspace.LookupStored(key, timestamp: 0, ItemAccess.Open);
         var (version, expireAt) = (target.Item!.Version, Earlier(target.Item.ExpireAt));

@@ -27,6 +27,7 @@ internal sealed record ConfigParameter(
         new("client-output-buffer-limit", static gateway => gateway.Runtime.OutputLimits.ToString(), SetOutputLimits),
         new("cluster-enabled", static gateway => gateway.Topology.IsClusterMode ? "yes" : "no"),
         Fixed("databases", Limits.DatabasesMax, "the number of databases is fixed"),
+        new("dir", static gateway => gateway.Settings.DataDirectory),
         new("io-threads", static gateway => Text(gateway.Statistics.Loops?.All.Count ?? 0)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
             static (gateway, value) => gateway.Latency.Threshold = value),

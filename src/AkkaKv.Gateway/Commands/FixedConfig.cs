@@ -18,7 +18,7 @@ internal static class FixedConfig
         ("aof-* auto-aof-* append* rdb* dbfilename", "there is no AOF or RDB file, and `akkakv backup` copies the data"),
         ("repl-* replica-* slave-* min-replicas-* min-slaves-*", Peers),
         ("cluster-*", "`akkakv shard` and `akkakv member` change the cluster"),
-        ("dir tls-*", "the server's configuration file sets it"),
+        ("tls-*", "the server's configuration file sets it"),
         ("lua-time-limit busy-reply-threshold", "the setting max-command-time limits scripts"),
         ("client-query-buffer-limit", "the setting max-value-size limits requests"),
         ("maxmemory-* lfu-*", "eviction and the memory for clients have no such tuning"),

@@ -91,7 +91,7 @@ internal static class InfoCommand
         Field(text, "uptime_in_seconds", (long)gateway.Run.Uptime.TotalSeconds);
         Field(text, "uptime_in_days", (long)gateway.Run.Uptime.TotalDays);
         Field(text, "executable", Environment.ProcessPath ?? "");
-        Field(text, "config_file", "");
+        Field(text, "config_file", gateway.Settings.ConfigurationFile);
     }
 
     /// <summary>

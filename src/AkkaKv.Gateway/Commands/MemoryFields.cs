@@ -28,6 +28,8 @@ internal static class MemoryFields
             .. WithHumanForm("used_memory_rss", resident),
             .. WithHumanForm("used_memory_peak", peak),
             ("used_memory_peak_perc", Percent(used, peak)),
+            ("used_memory_overhead", "0"),
+            ("used_memory_startup", "0"),
             ("used_memory_dataset", Number(used)),
             ("used_memory_dataset_perc", Percent(used, used)),
             ("used_memory_scripts", Number(scripts.MemoryBytes)),
@@ -50,6 +52,8 @@ internal static class MemoryFields
             ("mem_clients_sockets", Number(gateway.ClientMemory.Sockets.Bytes)),
             ("mem_clients_sockets_allowance", Number(gateway.ClientMemory.Sockets.Allowance)),
             ("mem_allocator", "dotnet"),
+            ("active_defrag_running", "0"),
+            ("lazyfree_pending_objects", "0"),
             ("heap_limit", Number(gateway.Settings.Heap.HeapBytes)),
             .. HeapUsage.Of(gateway).SelectMany(static share => new[]
             {

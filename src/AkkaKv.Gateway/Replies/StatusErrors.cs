@@ -37,7 +37,7 @@ internal static class StatusErrors
         ReplyStatus.Uncertain => "UNCERTAIN the outcome could not be learned in time; the command may or may not take effect",
         ReplyStatus.Busy => "TRYAGAIN too many requests are waiting on this server; the command was not executed",
         ReplyStatus.DiskFull => "MISCONF the disks of the servers are full; the command was not executed. "
-            + "Reads and deletions still work: delete keys or add disk space",
+            + "Reads and deletions still work, and 'akkakv status' names the cause",
         ReplyStatus.OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'.",
         ReplyStatus.EvictionStalled => "TRYAGAIN max-memory is reached, and eviction made no room in time; the command was not executed",
         ReplyStatus.SlotPaused => "TRYAGAIN the slot is moving, and the other shard does not reply; the command was not executed",

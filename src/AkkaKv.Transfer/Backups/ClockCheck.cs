@@ -18,7 +18,7 @@ internal static class ClockCheck
     /// <exception cref="IOException">The store's time is too far behind, or ahead of its own clocks.</exception>
     public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output)
     {
-        RequireNoLead(servers, " If the backup was taken since then, add --ignore-clock.");
+        RequireNoLead(servers, output, " If the backup was taken since then, add --ignore-clock.");
         var scriptTime = backup.Parts.Max(static part => part.Parts.ScriptClock.Last);
         AwaitTime(scriptTime, backup.Parts.Max(static part => part.Timestamp), servers, output);
     }
@@ -26,11 +26,17 @@ internal static class ClockCheck
     /// <summary>Staged keys keep their expiries, which a store whose time is ahead would reach early (rule R14).</summary>
     /// <param name="alternative">Ends the error's message.</param>
     /// <exception cref="IOException">The store's time is ahead of its clocks.</exception>
-    public static void RequireNoLead(IEnumerable<ServerAddress> servers, string alternative = "")
+    public static void RequireNoLead(IEnumerable<ServerAddress> servers, TextWriter output, string alternative = "")
     {
         using var connection = new FailoverConnection(servers);
         var reply = connection.Execute("INFO", "akkakv");
-        var field = reply.IsError ? null : ReplyExtensions.ParseInfo(reply.Text).GetValueOrDefault("clock_lead_ms");
+        if (reply.IsError)
+        {
+            output.WriteLine($"The store's time was not compared with its clocks, because INFO failed: {reply.Text}");
+            return;
+        }
+
+        var field = ReplyExtensions.ParseInfo(reply.Text).GetValueOrDefault("clock_lead_ms");
         if (!long.TryParse(field, CultureInfo.InvariantCulture, out var lead) || lead <= ClusterCondition.ClockLeadMax.TotalMilliseconds)
             return;
         throw new StoreUnchangedException(

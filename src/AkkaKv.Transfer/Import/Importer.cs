@@ -100,7 +100,7 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
     {
         var map = DeploymentDiscovery.DiscoverReachable(servers);
         foreach (var shard in map.Shards)
-            ClockCheck.RequireNoLead(shard.Servers);
+            ClockCheck.RequireNoLead(shard.Servers, output);
         return new(map, isForced ? StagingMode.Replace : StagingMode.IntoEmpty, SlotSet.All);
     }
 

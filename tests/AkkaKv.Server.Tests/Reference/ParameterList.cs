@@ -17,6 +17,7 @@ internal static class ParameterList
         ["bind"] = ("The address that the client port binds.", "bind-host"),
         ["client-output-buffer-limit"] = ("The unread output at which a client is disconnected.", "client-output-buffer-limit"),
         ["cluster-enabled"] = ("`yes` in cluster mode.", "redis-cluster"),
+        ["dir"] = ("The full path of the data directory.", "data-directory"),
         ["hash-max-listpack-entries"] = (Threshold, null),
         ["hash-max-listpack-value"] = (Threshold, null),
         ["hll-sparse-max-bytes"] = (NoEffect, null),

@@ -4,7 +4,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Lets this server forward requests only while the logged <see cref="StateParts.ClockLead"/> agrees with the one that the leader reports,
-/// and otherwise has that logged first (rule R14). No absolute expiry can thus meet a state that does not know of wrong clocks yet.
+/// and otherwise has that logged first (rule R14). An absolute expiry thus meets a state that knows of wrong clocks. The gate is open until
+/// this server has applied feature level 8.
 /// </summary>
 internal sealed class ClockLeadGate(StoreRules rules, LeaderView leader, RequestForwarder forwarder, Ready ready)
 {
