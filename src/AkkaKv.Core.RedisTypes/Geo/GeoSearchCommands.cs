@@ -62,6 +62,9 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
         var area = options.AreaAround(options.Member > 0 ? Coordinates.Of(center) : null);
         var ranges = set.IsEmpty ? [] : area.Find(set);
+
+        // Both ends of each range were looked up, even if it is empty.
+        if (x.Features.ChargesAllWork && !x.Budget.TryChargeElements(2 * ranges.Count * ElementReplies.WorkOfLookup)) return;
         if (options.Target > 0 && !x.Budget.TryChargeElements(WorkOfDistance * ranges.Sum(static range => range.Count))) return;
         var matches = Find(ref x, options, area, set, ranges);
         if (options.Target > 0) StoreMatches(ref x, options, set, matches);
