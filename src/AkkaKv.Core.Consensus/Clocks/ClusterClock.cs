@@ -47,8 +47,7 @@ internal sealed class ClusterClock(IClock clock)
 
     /// <summary>
     /// Returns the time at which a new leader starts. If any replica knows cluster time, the latest reading wins: a reading may be late,
-    /// but is never ahead. After all servers were down, wall clocks decide. Those behind the log are discarded, and the median of the rest
-    /// is used. Of two medians the earlier is used, because expiring late does less harm than expiring early.
+    /// but is never ahead. After all servers were down, wall clocks decide.
     /// </summary>
     /// <param name="readings">The readings of a majority.</param>
     /// <param name="replicas">The number of voters.</param>
@@ -74,8 +73,19 @@ internal sealed class ClusterClock(IClock clock)
 
         clocks.Sort();
         isCertain = known > 0 || (clocks.Count == readings.Length && clocks[^1] - clocks[0] <= Tolerance);
-        var fromWallClocks = clocks.Count > 0 ? clocks[(clocks.Count - 1) / 2] : earliest;
-        return Math.Max(earliest, known > 0 ? known : fromWallClocks);
+        return Math.Max(earliest, known > 0 ? known : FromWallClocks(clocks, behind: readings.Length - clocks.Count, earliest));
+    }
+
+    /// <summary>
+    /// Returns the median of the clocks that are not behind the log. Of two medians the earlier is used, because expiring late does less
+    /// harm than expiring early. The clocks behind the log are the right ones if cluster time has a lead, so the others must outvote them
+    /// to move the time far.
+    /// </summary>
+    private static long FromWallClocks(List<long> sorted, int behind, long earliest)
+    {
+        if (sorted.Count < behind) return earliest;
+        var median = sorted[(sorted.Count - 1) / 2];
+        return sorted.Count > behind ? median : Math.Min(median, earliest + DelayMax);
     }
 
     /// <summary>Sets the time when a leader term begins.</summary>

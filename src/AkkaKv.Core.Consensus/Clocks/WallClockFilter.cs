@@ -7,14 +7,13 @@ namespace AkkaKv.Core.Replication;
 /// <param name="delay">How long a step forward is left out.</param>
 internal sealed class WallClockFilter(IClock clock, TimeSpan delay)
 {
+    /// <summary>The steps that have neither lasted nor been undone, oldest first. All have the same direction.</summary>
+    private readonly List<(Instant At, long Size)> _steps = [];
+
     private (Instant At, long Wall) _last = (clock.Now, clock.UnixMilliseconds * 1000);
 
-    /// <summary>The sum of the steps since <see cref="_steppedAt"/>; 0 if they have lasted, or have undone each other.</summary>
-    private long _recentSteps;
-    private Instant _steppedAt;
-
     /// <summary>How far the wall clock was ahead of the last result of <see cref="Read"/>.</summary>
-    public long IgnoredStep => Math.Max(0, _recentSteps);
+    public long IgnoredStep { get; private set; }
 
     public long Read()
     {
@@ -22,13 +21,22 @@ internal sealed class WallClockFilter(IClock clock, TimeSpan delay)
         var elapsed = (now - _last.At).Ticks / TimeSpan.TicksPerMicrosecond;
         var step = wall - _last.Wall - elapsed;
         _last = (now, wall);
-        if (Math.Abs(step) > ClusterClock.Tolerance + (elapsed / ClusterClock.DriftDivisor))
+        if (Math.Abs(step) > ClusterClock.Tolerance + (elapsed / ClusterClock.DriftDivisor)) Add(now, step);
+        while (_steps is [var oldest, ..] && oldest.At + delay <= now) _steps.RemoveAt(0);
+        IgnoredStep = _steps is [{ Size: > 0 }, ..] ? _steps.Sum(static recent => recent.Size) : 0;
+        return wall - IgnoredStep;
+    }
+
+    /// <summary>A step first undoes the latest steps in the other direction.</summary>
+    private void Add(Instant at, long size)
+    {
+        while (Math.Abs(size) > ClusterClock.Tolerance && _steps is [.., var last] && Math.Sign(last.Size) != Math.Sign(size))
         {
-            if (_recentSteps == 0) _steppedAt = now;
-            _recentSteps += step;
+            _steps.RemoveAt(_steps.Count - 1);
+            if (Math.Abs(last.Size) > Math.Abs(size)) at = last.At;
+            size += last.Size;
         }
 
-        if (Math.Abs(_recentSteps) <= ClusterClock.Tolerance || _steppedAt + delay <= now) _recentSteps = 0;
-        return wall - IgnoredStep;
+        if (Math.Abs(size) > ClusterClock.Tolerance) _steps.Add((at, size));
     }
 }

@@ -26,6 +26,36 @@ public sealed class WrongClockTests
         Assert.All(cluster.Servers, static server => Assert.True(Assert.Single(server.Notices.OfType<Notice.ClockSkewed>()).IsRecentStep));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(-2)]
+    public void Each_jump_has_its_own_minute(int firstSeconds)
+    {
+        var (cluster, first) = (TestCluster.Running(1), TimeSpan.FromSeconds(firstSeconds));
+
+        SetClocks(cluster, first, forMilliseconds: 55_000);
+        SetClocks(cluster, first + Day, forMilliseconds: 30_000);
+        SetClocks(cluster, first, forMilliseconds: 70_000);
+
+        Assert.InRange(AheadOfTrueTime(cluster), -2_010, 2_010);
+    }
+
+    [Fact]
+    public void One_wrong_clock_does_not_expire_keys_at_a_restart_while_the_time_has_a_lead()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Submit(0, static writer => writer.Add("SET", "key", "v", "EX", "3600"));
+        SetClocks(cluster, TimeSpan.FromMinutes(-5), forMilliseconds: 1_000);
+
+        Array.ForEach(cluster.Servers, static server => server.Kill());
+        cluster.Servers[2].Clock.Ahead = 400 * Day;
+        Array.ForEach(cluster.Servers, static server => server.Start());
+        cluster.Servers[2].Lead();
+        cluster.Run(5_000);
+
+        Assert.Equal("v", cluster.LocalGet(0, "key"));
+    }
+
     [Fact]
     public void Jump_that_lasts_is_followed_and_its_correction_is_reported_without_blaming_a_clock()
     {

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Operations;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State;
 
@@ -51,6 +52,18 @@ public sealed class TimeAheadTests
         }
     }
 
+    [Fact]
+    public void Field_expiries_in_a_dump_are_meant_by_the_wall_clocks()
+    {
+        var source = TestLog.AtLevel(FeatureLevel.Current);
+        source.Timestamp = Wall;
+        source.Do("HSETEX", "hash", "EX", "3600", "FIELDS", "1", "field", "v");
+
+        _log.Do("RESTORE", "hash", "0", source.Do("DUMP", "hash")[1..^1]);
+
+        Assert.Equal("[3600000]", _log.Do("HPTTL", "hash", "FIELDS", "1", "field"));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -94,6 +107,9 @@ public sealed class TimeAheadTests
         _log.Reload();
         times.Add(ScriptTime());
         tokens.Add(Acquire());
+        _log.Do("FLUSHALL");
+        var id = _log.Do("SCRIPT", "LOAD", LockScripts.Acquire).Trim('"');
+        tokens.Add(long.Parse(_log.Do(["EVALSHA", id, .. LockScriptTests.Acquisition("lock")[2..]]).Trim('"')));
         _log.Timestamp += 2 * Day;
         tokens.AddRange([Acquire(), ScriptTime(), Acquire()]);
 

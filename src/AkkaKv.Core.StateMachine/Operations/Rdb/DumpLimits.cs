@@ -21,6 +21,9 @@ internal readonly record struct DumpLimits(Features Features, long WorkMax, long
     /// <summary>Receives the work of decoding, also if that fails; null if nobody pays for it.</summary>
     public DumpMeter? Meter { get; init; }
 
+    /// <summary>The milliseconds that are added to the expiries of fields, as to every absolute expiry (rule R14).</summary>
+    public long ClockLead { get; init; }
+
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
     public static DumpLimits Import => new(Features.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
 
@@ -44,7 +47,11 @@ internal readonly record struct DumpLimits(Features Features, long WorkMax, long
         var (memoryBytes, heapBytes) = (x.Budget.IsLarge ? x.Budget.MemoryLeft : long.MaxValue, Math.Max(0, x.Budget.HeapLeft));
         var work = Math.Min(x.Budget.Scaled(Limits.RestoredElementsMax), Math.Min(memoryBytes, heapBytes) / BytesPerWork);
         var unpackedBytes = Math.Min(x.Budget.IsLarge ? memoryBytes / 2 : Limits.OrdinaryMemoryBytesMax, heapBytes / Overhead);
-        return new(x.Features, work, unpackedBytes, x.ValueBytesMax) { Meter = x.Features.ChargesAllWork ? new DumpMeter() : null };
+        return new(x.Features, work, unpackedBytes, x.ValueBytesMax)
+        {
+            Meter = x.Features.ChargesAllWork ? new DumpMeter() : null,
+            ClockLead = x.IsInLog ? x.Log.ClockLead : 0,
+        };
     }
 }
 

@@ -196,6 +196,7 @@ internal ref struct DumpedElements
     private bool TrySetTime(long milliseconds, long none)
     {
         ExpireAt = milliseconds == none ? Item.NoExpiry : milliseconds;
+        if (ExpireAt is >= 0 and < Expiry.LatestOfField) ExpireAt = Math.Min(ExpireAt + _limits.ClockLead, Expiry.LatestOfField);
         return ExpireAt >= 0;
     }
 }

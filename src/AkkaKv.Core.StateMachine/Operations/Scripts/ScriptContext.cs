@@ -9,6 +9,8 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>The context of the commands that a script calls, copied from the <see cref="Execution"/> of the script's own command.</summary>
 internal sealed class ScriptContext
 {
+    private static readonly string AcquisitionId = ScriptId.Of(Encoding.ASCII.GetBytes(LockScripts.Acquire)).ToString();
+
     private ReadEnvironment _inputs;
     private KeyValueState? _liveState;
     private bool _countsAsAccess;
@@ -68,7 +70,8 @@ internal sealed class ScriptContext
         Apply = x.IsInLog ? x.Log : null;
         BeginRead(x.Read);
         (Now, Time) = (x.Now, null);
-        IsAcquisition = Apply?.Parts.ScriptClock.IsSetBack == true && Ascii.Equals(x[1], LockScripts.Acquire);
+        IsAcquisition = Apply?.Parts.ScriptClock.IsSetBack == true
+            && (Ascii.Equals(x[1], LockScripts.Acquire) || Ascii.EqualsIgnoreCase(x[1], AcquisitionId));
         ClusterFeatures = x.State!.Features;
         Random = new DeterministicRandom(x.RandomSeed);
         Database = x.Database;
