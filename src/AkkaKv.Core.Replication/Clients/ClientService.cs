@@ -33,7 +33,7 @@ internal sealed class ClientService(
 
     private ReplyStatus RefusalWithoutLeader => IsMajorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
 
-    public void Read(ClientRead read, Instant now) => reads.Add(read, State, follower.Leases.IsValid(now), applier.ServiceClock.At(now));
+    public void Read(ClientRead read, Instant now) => reads.Add(read, State, ReadsByLease(now), applier.ServiceClock.At(now));
 
     /// <summary>Without a leader, a new script waits for a read of the users (R36), and is not a request yet.</summary>
     public void Kill(KillScripts kill)
@@ -60,7 +60,7 @@ internal sealed class ClientService(
     public void Advance(LogIndex received, ReplyStatus? refusal, bool isReady, Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
-        if (follower.Leases.IsValid(now)) reads.OnLease(State, serviceTime);
+        if (ReadsByLease(now)) reads.OnLease(State, serviceTime);
         reads.OnLogReceived(received, State, serviceTime);
         admission.Advance(refusal, RefusalWithoutLeader, now);
         if (isReady && !applier.IsBusy) forwarder.ReleaseUnusedMemory(State, serviceTime);
@@ -85,4 +85,10 @@ internal sealed class ClientService(
         forwarder.FailAll(IsMajorityReachable);
         admission.RefuseWaiting(RefusalWithoutLeader);
     }
+
+    /// <summary>
+    /// A read under the lease waits for the uncommitted entries of the log (R7). Without disk space these may never be committed, so reads
+    /// then wait only for the leader's commit index (R8).
+    /// </summary>
+    private bool ReadsByLease(Instant now) => follower.Leases.IsValid(now) && Leader.AreDisksFull != true;
 }

@@ -24,6 +24,9 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
 
     /// <summary>The chunks that have been received, but not consumed.</summary>
     private readonly Queue<ReadOnlyMemory<byte>> _ahead = new();
+
+    /// <summary>The servers that have not refused the snapshot.</summary>
+    private readonly List<ServerAddress> _candidates = [.. servers];
     private string _number = "";
     private ITimer? _idleTimer;
     private bool _hasEnded;
@@ -38,8 +41,11 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
     /// <summary>Fixes the instant of the snapshot.</summary>
     public void Begin()
     {
-        _number = _connection.Execute("BACKUP", "BEGIN").ThrowIfError().Text;
-        _idleTimer = time.CreateTimer(_ => ReadAhead(), null, ReadAheadInterval, ReadAheadInterval);
+        var reply = _connection.Execute("BACKUP", "BEGIN");
+        if (TryBeginElsewhere(reply))
+            return;
+        _number = reply.ThrowIfError().Text;
+        _idleTimer ??= time.CreateTimer(_ => ReadAhead(), null, ReadAheadInterval, ReadAheadInterval);
     }
 
     /// <summary>Returns the state of the shard at the instant of the snapshot, without consuming a chunk.</summary>
@@ -94,8 +100,10 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
         while (!_hasEnded)
         {
             _idleTimer!.Change(ReadAheadInterval, ReadAheadInterval);
-            var reply = _connection.Execute("BACKUP", "NEXT", _number).ThrowIfError();
-            if (!reply.Bytes.IsEmpty)
+            var reply = _connection.Execute("BACKUP", "NEXT", _number);
+            if (TryBeginElsewhere(reply))
+                continue;
+            if (!reply.ThrowIfError().Bytes.IsEmpty)
             {
                 _ahead.Enqueue(reply.Bytes);
                 return true;
@@ -108,5 +116,15 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
         }
 
         return false;
+    }
+
+    /// <summary>A server that cannot catch up, as on a full disk, refuses before its first chunk. Another may have all writes.</summary>
+    private bool TryBeginElsewhere(RespValue reply)
+    {
+        if (!reply.HasErrorPrefix("LOADING") || !_candidates.Remove(_connection.Server!) || _candidates.Count == 0)
+            return false;
+        _connection.SwitchTo(_candidates);
+        Begin();
+        return true;
     }
 }

@@ -28,6 +28,22 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public void Reads_do_not_wait_for_an_entry_that_no_disk_can_take()
+    {
+        Array.ForEach(_cluster.Servers, static server => server.DiskHangs = true);
+        var write = _cluster.Put(1, "k", "w");
+        _cluster.Run(50);
+        Array.ForEach(_cluster.Servers, static server => server.Replica!.OnDiskSpace(DiskRoom.None));
+        _cluster.Run(500);
+
+        var (key, store) = (_cluster.Get(1, "k"), new TestRead("k"));
+        _cluster.Servers[2].Replica!.Read(new ClientRead(ReadScope.WholeStore, default, store));
+        _cluster.Run(200);
+
+        Assert.Equal(("v", "v", null), (key.Value, store.Value, write.Status));
+    }
+
+    [Fact]
     public void Failover_works_while_all_disks_are_full()
     {
         Fill(0, 1, 2);

@@ -53,6 +53,32 @@ public sealed class LostFilesTests : ProcessTestBase
         AssertValues(first);
     }
 
+    /// <summary>The first server falls behind, and the last write stays in the logs of the others without being committed.</summary>
+    [HeavyFact]
+    public async Task Backup_has_every_acknowledged_write_if_the_directories_are_lost_under_load()
+    {
+        Prerequisite.RequireLinux("watching the data directory");
+        var cluster = NewCluster(3, "request-timeout = 10s");
+        await cluster.StartAllAsync();
+        var leader = await cluster.SettledLeaderAsync();
+        var (behind, backup) = (cluster.Others(leader).First(), Folder.At("rescue.backup"));
+        Directory.Delete(behind.DataDirectory, recursive: true);
+        await behind.Process.WaitForOutputAsync("is gone");
+        await leader.ExpectAsync("SET counter 0", "+OK");
+
+        foreach (var server in cluster.Others(behind)) Directory.Delete(server.DataDirectory, recursive: true);
+        using var writer = leader.Connect();
+        var acknowledged = 0;
+        while (writer.Do("INCR", "counter")[0] != '-') acknowledged++;
+        var addresses = cluster.Others(behind).Prepend(behind).Select(static server => server.Address);
+        await RunAsync(["--servers", string.Join(',', addresses), "backup", backup]);
+
+        var restored = await StartServerAsync();
+        await RunAsync(["--servers", restored.Address, "restore", backup]);
+        using var reader = restored.Connect();
+        Assert.InRange(reader.Require("INCRBY", "counter", "0").Integer, acknowledged, acknowledged + 1);
+    }
+
     [HeavyFact]
     public async Task Majority_continues_without_a_leader_that_has_lost_its_directory_and_that_server_can_be_stopped()
     {
