@@ -183,11 +183,12 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     }
 
     /// <summary>
-    /// A member's address may lead to another cluster from here, for example when the named server is reached through a tunnel.
+    /// A member's address may lead to another cluster from here, for example when the named server is reached through a tunnel. The epoch
+    /// can change between two queries, so it decides only for servers that report no cluster id.
     /// </summary>
     private static bool IsFrom(ServerReport probe, ClusterMember member, ServerReport witness) =>
         probe.Id == member.Id && !probe.IsOfOtherClusterThan(witness)
-        && (!probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
+        && (probe.IsOfSameClusterAs(witness) || !probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
 
     private static UnreachedState StateOf(PeerView? peer, long commitIndex) => peer switch
     {

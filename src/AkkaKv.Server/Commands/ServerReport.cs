@@ -121,6 +121,8 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     public bool IsOfOtherClusterThan(ServerReport other) =>
         Text("cluster_id") is { Length: > 0 } own && other.Text("cluster_id") is { Length: > 0 } theirs && own != theirs;
 
+    public bool IsOfSameClusterAs(ServerReport other) => Text("cluster_id") is { Length: > 0 } own && own == other.Text("cluster_id");
+
     /// <summary>Returns an INFO field, or an empty string if it is missing.</summary>
     public string Text(string name) => Fields.GetValueOrDefault(name, "");
 

@@ -145,6 +145,15 @@ public sealed class ClusterReportTests
     }
 
     [Fact]
+    public async Task Election_between_two_queries_does_not_make_a_member_a_stranger()
+    {
+        SetReplies("tunnel", Info(1) + "cluster_id:x");
+        SetReplies("c", Info(3) + "cluster_id:x\nepoch:later");
+
+        Assert.DoesNotContain((await CollectAsync("tunnel")).Unreached, static server => server.Member.Id == 3);
+    }
+
+    [Fact]
     public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
     {
         SetReplies("tunnel", Info(1, "match=100,reachable=0"));
