@@ -64,6 +64,8 @@ internal sealed class OwnSnapshots(
         schedule.OnApplied(state.AppliedIndex);
         if (_scrubAt <= options.Clock.Now)
             Scrub();
+        if (options.View.History.ErasureTime != 0 && (replica.IsReceivingSnapshot || _erasure.IsUndone(replica)))
+            options.View.History = options.View.History with { ErasureTime = 0 };
 
         // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
         if (replica.IsReceivingSnapshot || storage.Checkpoints.IsBusy || state.Residency?.IsSettled == false)

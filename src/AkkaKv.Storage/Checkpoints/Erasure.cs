@@ -29,14 +29,15 @@ internal sealed class Erasure(ReplicaStorage storage, IClock clock)
         replica.ResultRelease.Begin();
     }
 
+    /// <summary>Returns true if another server's snapshot has arrived since the erasure began, with that server's dead items.</summary>
+    public bool IsUndone(Replica replica) => _state is not null && (!_state.TryGetTarget(out var known) || known != replica.State);
+
     /// <summary>Updates <see cref="Stage"/>, and returns true if a checkpoint is needed.</summary>
     public bool Advance(Replica replica)
     {
         if (Stage == ErasureStage.None) return false;
-
-        // Another server's snapshot has brought that server's dead items.
+        if (IsUndone(replica)) Begin(replica);
         var state = replica.State;
-        if (!_state!.TryGetTarget(out var known) || known != state) Begin(replica);
         if (Stage == ErasureStage.Servers)
         {
             if (!replica.ResultRelease.TryEnd(state)) return false;

@@ -63,6 +63,25 @@ public sealed class ErasureTests : ProcessTestBase
     }
 
     [HeavyFact]
+    public async Task Snapshot_from_another_server_resets_the_time_of_the_erasure()
+    {
+        Prerequisite.RequireLinux("pausing a process");
+        var cluster = NewCluster(3, "snapshot-after = 4MiB, log-retention = 0");
+        await cluster.StartAllAsync();
+        var leader = await cluster.SettledLeaderAsync();
+        var behind = cluster.Others(leader).First();
+        await EraseAsync(behind);
+
+        behind.Freeze();
+        Fill(leader, rounds: 4);
+        foreach (var server in cluster.Others(behind)) await EraseAsync(server);
+        behind.Thaw();
+
+        await behind.ExpectAsync("DBSIZE", $":{Keys}");
+        await Wait.UntilAsync(() => behind.Ask("INFO persistence")?.Contains("erase_last_time:0", StringComparison.Ordinal) == true);
+    }
+
+    [HeavyFact]
     public async Task Value_leaves_the_saved_search_index()
     {
         var server = await StartServerAsync();
