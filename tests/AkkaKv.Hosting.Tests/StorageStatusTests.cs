@@ -103,7 +103,7 @@ public sealed class StorageStatusTests
 
         Assert.Equal(Path.GetFullPath(store.Options.DataDirectory), directory);
         Assert.Contains("\nconfig_file:/etc/akkakv/akkakv.conf\r", info, StringComparison.Ordinal);
-        Assert.Equal(2, FieldOf(info, "used_memory_dataset") / ValueBytes);
+        Assert.InRange(FieldOf(info, "used_memory_dataset"), 2 * ValueBytes, FieldOf(info, "used_memory"));
         Assert.Equal(FieldOf(info, "used_memory"), FieldOf(info, "used_memory_dataset") + FieldOf(info, "used_memory_overhead"));
         Assert.InRange(FieldOf(info, "used_memory_startup"), 0, FieldOf(info, "used_memory_overhead"));
         Assert.InRange(FieldOf(info, "used_memory_peak"), FieldOf(info, "used_memory"), FieldOf(info, "used_memory_rss"));

@@ -132,6 +132,21 @@ public sealed class LostFilesTests : IDisposable
     }
 
     [SkippableFact]
+    public async Task Truncated_log_takes_no_more_writes()
+    {
+        Start(dataFilesMax: 1);
+        new FileStream(Directory.GetFiles(Data, "log-0*").Max()!, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite).Dispose();
+        _storage!.WriteAll(Records.Promise(8));
+
+        _files!.Watch!.Check();
+        var write = Task.Run(() => _storage!.WriteAll(Records.Promise(9)));
+        _files.Watch.Stop();
+
+        Assert.Contains("--discard-damaged", _reports.Last()!.Advice, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<StorageFailureException>(() => write);
+    }
+
+    [SkippableFact]
     public async Task Waiting_write_fails_when_the_server_stops()
     {
         Start(dataFilesMax: 1);

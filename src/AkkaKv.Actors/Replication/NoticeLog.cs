@@ -34,7 +34,7 @@ internal static class NoticeLog
     {
         var (wasShort, isShort) = (before <= DiskRoom.Short, now <= DiskRoom.Short);
         if (isShort && !wasShort)
-            log.Warning("The disk is full and accepts no more data until space is freed. Reads and deletions still work");
+            log.Warning("The disk is full and accepts no more data until space is freed. Deletions work while its reserve lasts");
         else if (wasShort && !isShort)
             log.Warning("The disk has free space again");
     }

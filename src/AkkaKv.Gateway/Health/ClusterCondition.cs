@@ -67,13 +67,14 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
     public static ClusterCondition Of(IReadOnlyList<ServerFacts> servers)
     {
         var serving = In(servers, ServerState.Serving);
-        return serving.Count > 0 ? WhileServing(serving, servers.Count) : WhileDown([.. servers.DistinctBy(static server => server.Name)]);
+        return serving.Count > 0 ? WhileServing(serving, servers) : WhileDown([.. servers.DistinctBy(static server => server.Name)]);
     }
 
     public override string ToString() => $"{Cause}. {Advice}".TrimEnd();
 
-    private static ClusterCondition WhileServing(List<ServerFacts> serving, int count)
+    private static ClusterCondition WhileServing(List<ServerFacts> serving, IReadOnlyList<ServerFacts> servers)
     {
+        var (count, lost) = (servers.Count, In(servers, ServerState.FilesLost));
         if (serving.Exists(static server => server.IsDisputed))
         {
             return new(
@@ -82,7 +83,7 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         }
 
         if (serving.Exists(static server => server.Refusal == WriteRefusal.DisksFull))
-            return DisksFull(serving.Max(static server => server.DataBytes));
+            return lost.Count > 0 ? FilesLost(lost) : DisksFull(serving.Max(static server => server.DataBytes));
         if (serving.Exists(static server => server.Refusal == WriteRefusal.MemoryFull))
             return MemoryFull(serving);
         if (serving.Exists(static server => server.HasNoSlots))
@@ -110,12 +111,7 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         if (silent.Count == servers.Count)
             return new(ConditionKind.Unreachable, "No server answers", "Start the servers, or check their addresses.");
         if (In(servers, ServerState.FilesLost) is [_, ..] lost)
-        {
-            return new(
-                ConditionKind.Blocked, $"No write is acknowledged, because the data directory has lost its files at {Names(lost)}",
-                "Do not restart these servers, which may have the last copy. `akkakv status` and their logs say what to do.");
-        }
-
+            return FilesLost(lost);
         if (In(servers, ServerState.Refusing) is [_, ..] refusing)
         {
             return new(
@@ -162,10 +158,14 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
             + (hasExisted || silent.Count == 0 ? "" : $" A new store also needs {Names(silent)} to end its bootstrap, {EvenEmpty}."));
     }
 
+    private static ClusterCondition FilesLost(List<ServerFacts> lost) => new(
+        ConditionKind.Blocked, $"No write is acknowledged, because the data directory has lost its files at {Names(lost)}",
+        "Do not restart these servers, which may have the last copy. `akkakv status` and their logs say what to do.");
+
     private static ClusterCondition DisksFull(long dataBytes) => new(
         ConditionKind.DisksFull, "No majority has disk space, so commands that add data get MISCONF",
         "Start any server that is down, and remove other programs' files or add disk space."
-        + (dataBytes < DeletableBytesMin ? "" : " Otherwise delete keys, which works while a majority of the voters serves."));
+        + (dataBytes < DeletableBytesMin ? "" : " Otherwise delete keys, which works while the disks' reserves last."));
 
     private static ClusterCondition MemoryFull(List<ServerFacts> serving)
     {

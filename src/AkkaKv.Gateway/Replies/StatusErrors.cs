@@ -36,8 +36,8 @@ internal static class StatusErrors
         ReplyStatus.NoReplicas => "NOREPLICAS fewer than a majority of servers can be reached; the command was not executed",
         ReplyStatus.Uncertain => "UNCERTAIN the outcome could not be learned in time; the command may or may not take effect",
         ReplyStatus.Busy => "TRYAGAIN too many requests are waiting on this server; the command was not executed",
-        ReplyStatus.DiskFull => "MISCONF the disks of the servers are full; the command was not executed. "
-            + "Reads and deletions still work, and 'akkakv status' names the cause",
+        ReplyStatus.DiskFull => "MISCONF the disks of the servers are full or unusable; the command was not executed. "
+            + "'akkakv status' names the cause, and says what helps",
         ReplyStatus.OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'.",
         ReplyStatus.EvictionStalled => "TRYAGAIN max-memory is reached, and eviction made no room in time; the command was not executed",
         ReplyStatus.SlotPaused => "TRYAGAIN the slot is moving, and the other shard does not reply; the command was not executed",

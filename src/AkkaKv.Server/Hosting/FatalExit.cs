@@ -89,6 +89,8 @@ internal static unsafe class FatalExit
     {
         DamagedDataException => $"{reason.Message}. {(HasPeers() ? DiscardAdvice : SalvageAdvice)}",
         SoftwareTooOldException or StorageRefusedException or ConfigurationProblemException or IOException => reason.Message,
+        StorageFailureException { IsDiskFull: true } =>
+            $"The disk and its reserve are full: {reason.Message}. Nothing is lost. Free some space, and start the server again.",
         StorageFailureException => $"The disk failed: {reason.Message}",
         InvariantException => $"Invariant violated: {reason}",
         _ => reason.ToString(),

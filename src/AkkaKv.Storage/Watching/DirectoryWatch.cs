@@ -62,11 +62,12 @@ internal sealed class DirectoryWatch(KeptFiles kept, string root, Action onResto
     {
         lock (_checkLock)
         {
+            if (_lost is { IsFinal: true }) return;
             if (_lost is null)
             {
                 if (TryFindLost() is not { } name) return;
                 Interlocked.Increment(ref _losses);
-                Set(new($"files such as {name} have been deleted from its data directory {root}, or moved or replaced"));
+                Set(new($"files such as {name} have been deleted from its data directory {root}, or moved or changed"));
             }
 
             lock (_gate)

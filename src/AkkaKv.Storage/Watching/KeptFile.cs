@@ -14,6 +14,11 @@ internal sealed class KeptFile(IFile file, FileId? id)
 
     public FileId? Id { get; private set; } = id;
 
+    /// <summary>The length that a segment of the log had when it got its name, and keeps; 0 for any other file.</summary>
+    public long FixedLength { get; set; }
+
+    public bool IsTruncated => FixedLength > 0 && Read(0, static (file, _) => file.Length) < FixedLength;
+
     /// <summary>Adds a user. The caller must be one already, or know of one.</summary>
     public void Retain() => Interlocked.Increment(ref _users);
 

@@ -9,6 +9,9 @@ namespace AkkaKv.Storage.Watching;
 /// </summary>
 internal sealed class KeptFiles : IDisposable
 {
+    private const string TruncationRemedy =
+        "Restart it with --discard-damaged. If no majority has intact files, create a new store from the backup instead.";
+
     /// <summary>Keeps the names on disk together with the table. Unlike <see cref="_lock"/>, it is held during I/O.</summary>
     private readonly Lock _namesLock = new();
 
@@ -101,7 +104,7 @@ internal sealed class KeptFiles : IDisposable
         return true;
     }
 
-    /// <summary>Returns the name of a file that is gone or has been replaced; null if there is none.</summary>
+    /// <summary>Returns the name of a file that is gone, replaced or truncated; null if there is none.</summary>
     public string? FindLost()
     {
         lock (_namesLock)
@@ -111,7 +114,7 @@ internal sealed class KeptFiles : IDisposable
 
             // A data file without a descriptor is left to the scrub and to the repair of cold values.
             foreach (var (name, file) in ListKept())
-                if (file is not null && (!present.Contains(name) || IsReplaced(name, file))) return name;
+                if (file is not null && (!present.Contains(name) || IsReplaced(name, file) || file.IsTruncated)) return name;
             _directory = directory; // The volume may have been mounted again.
             return null;
         }
@@ -124,6 +127,8 @@ internal sealed class KeptFiles : IDisposable
     public LostFiles? TryRestore()
     {
         var place = $"its data directory {_files.Root}";
+        if (FindTruncated() is { } truncated)
+            return new($"{place} has lost the content of {truncated}, which was truncated", TruncationRemedy) { IsFinal = true };
         if (_files.Identify("") is not { } directory)
             return new($"{place} is gone", "Mount its volume again, move the directory back, or create an empty one in its place.");
         if (!IsLocked && !directory.IsOnVolumeOf(_directory))
@@ -162,6 +167,9 @@ internal sealed class KeptFiles : IDisposable
         name == FileNames.Identity ? (2, 0) : FileNames.IsSegment(name, out var first) ? (1, -first.Value) : (0, 0);
 
     private static bool IsDataFile(string name) => FileNames.IsDataFile(name, out _);
+
+    private string? FindTruncated() =>
+        ListKept().Where(static file => file.Value?.IsTruncated == true).Select(static file => file.Key).Min(StringComparer.Ordinal);
 
     /// <summary>Only the files of the log are written after they have got their names, so a copy of any other is as good.</summary>
     private bool IsReplaced(string name, KeptFile file) =>
@@ -231,6 +239,7 @@ internal sealed class KeptFiles : IDisposable
     private void Add(string name, KeptFile? file)
     {
         Take(name)?.Release();
+        file?.FixedLength = FileNames.IsSegment(name, out _) ? file.File.Length : 0;
         lock (_lock)
         {
             var isCounted = file is not null && IsDataFile(name);

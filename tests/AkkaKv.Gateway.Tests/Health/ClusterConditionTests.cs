@@ -40,6 +40,16 @@ public sealed class ClusterConditionTests
         Assert.Equal(condition, ServerFacts.NameOf(ClusterCondition.Of([.. facts]).Kind));
     }
 
+    [Fact]
+    public void Lost_files_are_not_taken_for_full_disks()
+    {
+        var serving = new ServerFacts("3", ServerState.Serving) { Refusal = WriteRefusal.DisksFull };
+
+        var condition = ClusterCondition.Of([new("1", ServerState.FilesLost), new("2", ServerState.FilesLost), serving]);
+
+        Assert.EndsWith("has lost its files at servers 1, 2", condition.Cause, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
