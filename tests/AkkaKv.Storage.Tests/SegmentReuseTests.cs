@@ -220,6 +220,23 @@ public sealed class SegmentReuseTests
         Assert.DoesNotContain(name, _disk.Names);
     }
 
+    [Fact]
+    public void Reserve_makes_room_for_creating_a_file()
+    {
+        using var storage = OpenWithSpare();
+        long? fullAt = null;
+        _disk.Inject = operation => operation.Call == FileCall.Create && _disk.UsedBytes >= (fullAt ??= _disk.UsedBytes)
+            ? new(FaultKind.Error, SimulatedFileSystem.NoSpace)
+            : default;
+
+        storage.TakeSnapshot(6);
+        fullAt = null;
+        using var dataFile = storage.Snapshots.DataFiles.CreateTemporary();
+
+        Assert.Equal(6, storage.Log.Base.Index.Value);
+        Assert.Contains(dataFile.Name, _disk.Names);
+    }
+
     [Theory]
     [InlineData(FileNames.ReusedSegment)]
     [InlineData("snapshot")]

@@ -70,7 +70,7 @@ internal sealed class DataFileDirectory(IFileSystem files, DiskReserve reserve) 
     /// Creates a file under a name that this run has not used. The directory is not synced for each file, so after a power failure the
     /// rename of a reused name could have hit an earlier file.
     /// </summary>
-    public IFile CreateTemporary() => files.Create(FileNames.NewDataFile(Interlocked.Increment(ref _temporaries)));
+    public IFile CreateTemporary() => reserve.Create(files, FileNames.NewDataFile(Interlocked.Increment(ref _temporaries)));
 
     /// <summary>Gives a verified file its name, which is durable after the next sync of the directory.</summary>
     public void Publish(string temporary, DataFileId id, DataFileHold hold)

@@ -162,6 +162,15 @@ internal sealed class DiskReserve
         }
     }
 
+    /// <summary>Creates a file, using the reserve if the disk is full. On XFS, even an empty file needs free space.</summary>
+    /// <exception cref="StorageFailureException">The call failed, or the disk is full and the reserve is used up.</exception>
+    public IFile Create(IFileSystem files, string name)
+    {
+        IFile? file = null;
+        RunWithReserve(() => file = files.Create(name));
+        return file!;
+    }
+
     /// <summary>Like <see cref="RunWithReserve"/>, but returns false if the disk is full and the reserve is used up.</summary>
     public bool TryRun(Action write)
     {

@@ -225,7 +225,7 @@ internal sealed class SnapshotDirectory
         lock (_lock) Invariant.Holds(_temporaries.TryAdd(name, null));
         try
         {
-            var writer = new SnapshotFileWriter(this, _files.Create(name), cluster, position, throttle, cancellation);
+            var writer = new SnapshotFileWriter(this, Reserve.Create(_files, name), cluster, position, throttle, cancellation);
             lock (_lock) _temporaries[name] = writer;
             return writer;
         }

@@ -94,7 +94,7 @@ internal sealed class SegmentFactory(
         {
             // The previous segment's rename must be durable before another file takes over its old name.
             files.SyncDirectory();
-            using (var file = files.Create(temporary))
+            using (var file = reserve.Create(files, temporary))
             {
                 // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
                 for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
@@ -109,7 +109,7 @@ internal sealed class SegmentFactory(
                 }
             }
 
-            files.Rename(temporary, FileNames.NextSegment);
+            reserve.RunWithReserve(() => files.Rename(temporary, FileNames.NextSegment));
             files.SyncDirectory();
             return files.Open(FileNames.NextSegment);
         }

@@ -46,6 +46,9 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     {
         var key = NewKey();
         await SetAsync(Cluster.Servers[0], key, "before");
+
+        // A new server takes the space of its second segment only after some seconds, and cannot do without it.
+        await Wait.UntilAsync(() => Cluster.Servers.All(static server => Directory.GetFiles(server.DataDirectory, "log-*.wal").Length > 1));
         using var first = SmallDisk.Fill(Cluster.Servers[1].DataDirectory);
         using var second = SmallDisk.Fill(Cluster.Servers[2].DataDirectory);
         var written = await WriteUntilRefusedAsync(Cluster.Servers[0]);
