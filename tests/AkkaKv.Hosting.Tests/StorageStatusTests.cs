@@ -107,7 +107,7 @@ public sealed class StorageStatusTests
         Assert.Equal(FieldOf(info, "used_memory"), FieldOf(info, "used_memory_dataset") + FieldOf(info, "used_memory_overhead"));
         Assert.InRange(FieldOf(info, "used_memory_startup"), 0, FieldOf(info, "used_memory_overhead"));
         Assert.InRange(FieldOf(info, "used_memory_peak"), FieldOf(info, "used_memory"), FieldOf(info, "used_memory_rss"));
-        Assert.InRange(FieldOf(info, "aof_current_size"), FieldOf(info, "aof_base_size") + 1, long.MaxValue);
+        Assert.InRange(FieldOf(info, "aof_current_size") - FieldOf(info, "aof_base_size"), 0, ValueBytes);
     }
 
     private static long FieldOf(string info, string field) =>
