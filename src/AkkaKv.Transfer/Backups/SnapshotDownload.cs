@@ -25,7 +25,7 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
     /// <summary>The chunks that have been received, but not consumed.</summary>
     private readonly Queue<ReadOnlyMemory<byte>> _ahead = new();
 
-    /// <summary>The servers that have not refused the snapshot.</summary>
+    /// <summary>The servers that may still begin the snapshot. None may after its first chunk.</summary>
     private readonly List<ServerAddress> _candidates = [.. servers];
     private string _number = "";
     private ITimer? _idleTimer;
@@ -105,6 +105,7 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers, Tim
                 continue;
             if (!reply.ThrowIfError().Bytes.IsEmpty)
             {
+                _candidates.Clear();
                 _ahead.Enqueue(reply.Bytes);
                 return true;
             }
