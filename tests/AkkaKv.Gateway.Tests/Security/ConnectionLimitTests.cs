@@ -75,7 +75,9 @@ public class ConnectionLimitTests : TransportTestBase
         });
         Assert.True(SpinWait.SpinUntil(() => ClientField(admin, unauthenticated, "obl") > 0, RawClient.Timeout));
         Assert.InRange(ClientField(admin, unauthenticated, "obl"), 1, 2000);
-        Assert.InRange(ClientField(admin, unauthenticated, "tot-mem"), 1, 100_000);
+
+        // The client's tot-mem also has what its socket held when that was last measured, which the kernel decides.
+        Assert.InRange(admin.Info("memory", "mem_clients_normal"), 1, 100_000);
     }
 
     [Fact]
