@@ -10,7 +10,7 @@ internal static class TimeReset
 {
     /// <summary>Returns why the state cannot get this timestamp, as a clause; null if it can.</summary>
     public static string? FindProblem(KeyValueState state, long timestamp) =>
-        state.Timestamp <= timestamp ? "the log is not ahead of this machine's clock. Start all servers again: they resume from its time"
+        state.Timestamp <= timestamp ? "the log is not ahead of this machine's clock, so no reset is needed. Start all servers again"
         : !state.Features.CorrectsTime ? $"the store needs feature level {FeatureLevel.V8}. Upgrade all its servers first"
         : state.Shard?.IsMoving == true ? "the shard is moving slots. Start it again, and let the move end or cancel it"
         : null;

@@ -74,7 +74,7 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
 
     private static ClusterCondition WhileServing(List<ServerFacts> serving, IReadOnlyList<ServerFacts> servers)
     {
-        var (count, lost) = (servers.Count, In(servers, ServerState.FilesLost));
+        var count = servers.Count;
         if (serving.Exists(static server => server.IsDisputed))
         {
             return new(
@@ -83,7 +83,15 @@ internal sealed record ClusterCondition(ConditionKind Kind, string Cause, string
         }
 
         if (serving.Exists(static server => server.Refusal == WriteRefusal.DisksFull))
-            return lost.Count > 0 ? FilesLost(lost) : DisksFull(serving.Max(static server => server.DataBytes));
+        {
+            // A server that has lost its files reports a full disk, so that it acknowledges nothing.
+            var voters = servers.Where(static server => server.IsVoter).ToList();
+            var lost = In(voters, ServerState.FilesLost);
+            return voters.Count - lost.Count < Quorum.Size(voters.Count)
+                ? FilesLost(lost)
+                : DisksFull(serving.Max(static server => server.DataBytes));
+        }
+
         if (serving.Exists(static server => server.Refusal == WriteRefusal.MemoryFull))
             return MemoryFull(serving);
         if (serving.Exists(static server => server.HasNoSlots))

@@ -50,6 +50,16 @@ public sealed class ClusterConditionTests
         Assert.EndsWith("has lost its files at servers 1, 2", condition.Cause, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Full_disks_are_not_blamed_on_a_minority_that_has_lost_its_files()
+    {
+        var serving = new ServerFacts("2", ServerState.Serving) { Refusal = WriteRefusal.DisksFull };
+
+        var condition = ClusterCondition.Of([new("1", ServerState.FilesLost), serving, serving with { Name = "3" }]);
+
+        Assert.Equal(ConditionKind.DisksFull, condition.Kind);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
