@@ -53,12 +53,7 @@ internal sealed class CommandBench : IResultSink
         if (!isInScript && (operation.Is(CommandFlags.NoMulti) || !IsValid(command))) return default;
 
         var log = _log ??= Load();
-        var entry = log.NextEntry(log.RequestBytes(log.Session, ++_sequence, _sequence, writer =>
-        {
-            LargeCommand.Write(writer, CommandLimits);
-            if (isInScript) WriteScript(writer, command);
-            else WriteTransaction(writer, command);
-        }));
+        var entry = NextEntry(log, command, isInScript);
         log.LimitMemory(memoryBytes);
         log.State.MarkPending(entry);
         var start = Cost.Read(work: 0);
@@ -84,6 +79,14 @@ internal sealed class CommandBench : IResultSink
         Transaction.Begin(writer, queue, watched: 0);
     }
 
+    private Entry NextEntry(TestLog log, string[] command, bool isInScript) =>
+        log.NextEntry(log.RequestBytes(log.Session, ++_sequence, _sequence, writer =>
+        {
+            LargeCommand.Write(writer, CommandLimits);
+            if (isInScript) WriteScript(writer, command);
+            else WriteTransaction(writer, command);
+        }));
+
     private void WriteScript(OperationWriter writer, string[] command)
     {
         var script = $"for i = 1, {Repetitions} do redis.pcall(unpack(ARGV)) end";
@@ -97,6 +100,9 @@ internal sealed class CommandBench : IResultSink
         var log = new TestLog(TestStorage.Decode(_snapshot)) { Session = _original.Session };
         new SearchStore(log).Settle();
         log.Timestamp = _data.Extreme == Extreme.ManyExpired ? FarFuture : _original.Timestamp;
+
+        // The first script of a state creates its engine, which would count in every measurement of a command that writes.
+        log.State.Apply(NextEntry(log, ["PING"], isInScript: true), this);
         return log;
     }
 }
