@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 
@@ -25,7 +26,11 @@ internal readonly ref struct RequestArguments
     public int Count => _ranges.Length;
 
     /// <summary>The bytes of argument <paramref name="index"/>; 0 is the name.</summary>
-    public ReadOnlySpan<byte> this[int index] => _data.Slice(_ranges[index].Start, _ranges[index].Length);
+    public ReadOnlySpan<byte> this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _data.Slice(_ranges[index].Start, _ranges[index].Length);
+    }
 
     /// <summary>Returns the arguments from <paramref name="index"/> on as a request of their own.</summary>
     public RequestArguments From(int index) => new(_data, _ranges[index..]);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
 namespace AkkaKv.Core.State.Collections;
@@ -36,6 +37,21 @@ internal static class CpuCache
     {
         Prefetch(page, LineBytes);
         Prefetch(page, Math.Min(bytes + LineBytes, 8 * LineBytes), ArrayHeaderBytes + offset);
+    }
+
+    /// <summary>Prefetches the length of an array, which every access checks, and the element at an offset in bytes.</summary>
+    public static void PrefetchElement(object array, int offset)
+    {
+        Prefetch(array, LineBytes);
+        Prefetch(array, LineBytes, ArrayHeaderBytes + offset);
+    }
+
+    /// <summary>Prefetches as much of some bytes as a page has.</summary>
+    public static unsafe void PrefetchBytes(ReadOnlySpan<byte> bytes)
+    {
+        if (!Sse.IsSupported) return;
+        var start = (byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(bytes));
+        for (var at = 0; at < Math.Min(bytes.Length, Page.BytesMax); at += LineBytes) Sse.Prefetch0(start + at);
     }
 
     /// <summary>Prefetches the first cache line of an object or array.</summary>

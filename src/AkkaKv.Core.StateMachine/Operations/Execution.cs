@@ -168,7 +168,7 @@ internal ref struct Execution
     /// <summary>Switches to the next command. The items that earlier commands have found are no longer valid.</summary>
     public void Enter(in OperationFrame frame)
     {
-        if (IsInLog) Log.Databases.Reclaimer.Reclaim();
+        if (IsInLog) Log.Databases.BeginCommand();
         Arguments = frame.Arguments;
         ValueBytesMax = frame.ValueBytesMax;
         _operation = frame.Operation;

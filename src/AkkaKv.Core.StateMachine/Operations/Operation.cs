@@ -20,6 +20,7 @@ internal abstract class Operation : CommandSpec
     private readonly DataType? _type;
 
     private readonly bool _readsContents;
+    private readonly bool _isRemoval;
 
     /// <summary>The behaviour of this command below level 3; null if it is the same at every level.</summary>
     private LegacyCommand? _legacy;
@@ -34,6 +35,7 @@ internal abstract class Operation : CommandSpec
         Code = checked((ushort)code);
         _type = DataTypeTable.FindGroup(group)?.Type;
         _readsContents = group is not ("generic" or "server");
+        _isRemoval = MemoryDemand.IsRemoval(Name);
         _elementIndex = Math.Max(0, RequiredTokensOf(line).FindIndex(static token => token is "field" or "member"));
     }
 
@@ -61,7 +63,7 @@ internal abstract class Operation : CommandSpec
     internal virtual bool WritesAtEnds => false;
 
     /// <summary>True for a write that cannot grow the data. That decides how it is applied, see <see cref="MemoryDemand"/>.</summary>
-    internal virtual bool OnlyRemoves => MemoryDemand.IsRemoval(Name);
+    internal virtual bool OnlyRemoves => _isRemoval;
 
     public bool IsInternal => Is(CommandFlags.Internal);
 

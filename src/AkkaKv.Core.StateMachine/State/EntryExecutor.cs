@@ -14,7 +14,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
 {
     private readonly Databases _databases = context.Databases;
     private readonly ReplyWriter _replies = RecordedReplies.NewWriter();
-    private readonly Prefetcher _prefetcher = new();
+    private readonly Prefetcher _prefetcher = new(isForWriter: true);
     private readonly MemoryGate _memory = new(state, context);
 
     /// <summary>The number of commands of the current entry that have been prefetched but not yet executed.</summary>
@@ -117,7 +117,9 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         context.Session = session;
         for (var i = 0; i < request.Count && MayExecute(session, x.Budget.Work); i++)
         {
-            if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
+            // The last command has no other whose cache misses could overlap with its own.
+            var isLast = i == request.Count - 1 && later.IsEmpty;
+            if (--_lookedAhead < 0 && !isLast) _lookedAhead = LookAhead(commands, later) - 1;
             var number = _databases.Outcomes.Next;
             Invariant.Holds(Reader.TryRead(ref commands, out var command));
             Invariant.Holds(command.Operation.IsInternal == (request.SessionId == 0));

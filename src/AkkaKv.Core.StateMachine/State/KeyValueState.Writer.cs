@@ -99,7 +99,10 @@ public sealed partial class KeyValueState
     /// <summary>The storage id of each replica, and the roster.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
-    /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
+    /// <summary>
+    /// The earliest time at which anything may expire, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does. It can be an
+    /// expiry that has since been postponed.
+    /// </summary>
     public long SoonestExpiry => Math.Min(StagingDeadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
 
     internal WriteObservers Observers => _databases.Observers;
@@ -253,6 +256,7 @@ public sealed partial class KeyValueState
             Derived.OnUnreadable(failure);
         }
 
+        _databases.RecordViews.EndEntry();
         CompactSlabs();
         if (Features.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }

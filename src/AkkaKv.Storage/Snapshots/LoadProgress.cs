@@ -5,6 +5,8 @@ namespace AkkaKv.Storage.Snapshots;
 /// <summary>How much of a snapshot has been loaded into memory. Other threads read it for diagnosis.</summary>
 internal sealed class LoadProgress
 {
+    private readonly Lock _lock = new();
+
     /// <summary>The last entry that the snapshot covers.</summary>
     public LogIndex Index { get; set; }
 
@@ -17,4 +19,10 @@ internal sealed class LoadProgress
     public long Keys { get; set; }
 
     public long LoadedKeys { get; set; }
+
+    /// <summary>Counts what one of the loading threads has read.</summary>
+    public void Add(long bytes, long keys)
+    {
+        lock (_lock) (LoadedBytes, LoadedKeys) = (LoadedBytes + bytes, LoadedKeys + keys);
+    }
 }

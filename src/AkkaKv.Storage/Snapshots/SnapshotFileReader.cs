@@ -136,15 +136,19 @@ internal sealed class SnapshotFileReader : IDisposable
         void OnLoaded(int bytes)
         {
             cancellation.ThrowIfCancellationRequested();
-            progress.LoadedBytes += bytes;
+            progress.Add(bytes, keys: 0);
         }
 
         void ReadDataFile(DataFile file, DataFileDecoder decoder)
         {
             using var data = Open(file);
-            var end = progress.LoadedBytes + file.Length; // Values that are skipped count as loaded.
-            data.ReadAll(decoder, OnLoaded);
-            (progress.LoadedBytes, progress.LoadedKeys) = (end, progress.LoadedKeys + file.LiveCount);
+            var unreadBytes = file.Length;
+            data.ReadAll(decoder, bytes =>
+            {
+                unreadBytes -= bytes;
+                OnLoaded(bytes);
+            });
+            progress.Add(unreadBytes, file.LiveCount); // Values that are skipped count as loaded.
         }
     }
 

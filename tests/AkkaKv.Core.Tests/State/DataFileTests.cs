@@ -17,10 +17,11 @@ public sealed class DataFileTests
     {
         var (file, bytes, digest) = Encode(length);
         var (verifier, loaded) = (new DataFileDecoder(file), new KeyValueState(TestLog.Cluster));
-        var loader = new SnapshotItemLoader(loaded, onItem: null, runPieces: null);
+        var loader = new SnapshotItemLoader(loaded, onItem: null, new Lock());
 
         Read(verifier, bytes);
-        Read(new DataFileDecoder(file, loaded.TableOf(0)!, loader), bytes);
+        var group = LiveItemLoader.AddGroup(file, loaded.TableOf(0)!, values: null);
+        Read(new DataFileDecoder(file, new LiveItemLoader(file, group, loader)), bytes);
 
         Assert.Null(loader.Complete());
         Assert.Equal(digest, verifier.Digest);

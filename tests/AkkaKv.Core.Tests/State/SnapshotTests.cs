@@ -45,10 +45,8 @@ public sealed class SnapshotTests
     }
 
     /// <summary>The sizes lie on both sides of what a record holds, and the items fill many batches in two databases.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Pieces_of_a_snapshot_load_in_any_order_and_in_parallel(bool isParallel)
+    [Fact]
+    public void Records_and_objects_load_together()
     {
         var log = Small();
         for (var i = 0; i < 12_000; i++)
@@ -65,24 +63,15 @@ public sealed class SnapshotTests
             if (i % 3 == 0) log.Do("PEXPIRE", $"k{i}", $"{1_000_000 + (i % 97)}");
         }
 
-        var (bytes, piecesMax) = (Write(log.State), 0);
-        var reader = new SnapshotReader { RunPieces = RunPieces };
-        reader.Append(bytes);
+        var reader = new SnapshotReader();
+        reader.Append(Write(log.State));
         var restored = new TestLog(reader.Complete()) { Timestamp = log.Timestamp };
 
-        Assert.True(piecesMax > 16, $"only {piecesMax} pieces were independent");
         Assert.Equal((log.State.MemoryBytes, log.State.SoonestExpiry), (restored.State.MemoryBytes, restored.State.SoonestExpiry));
         Assert.Equal(Lines(log.State), Lines(restored.State));
         restored.Session = restored.OpenSession(ordinal: 2, incarnation: 1);
         Assert.Equal(("OK", "OK"), (log.Do("SWAPDB", "0", "3"), restored.Do("SWAPDB", "0", "3")));
         Assert.Equal(Lines(log.State), Lines(restored.State));
-
-        void RunPieces(int count, Action<int> run)
-        {
-            piecesMax = Math.Max(piecesMax, count);
-            if (isParallel) Parallel.For(0, count, run);
-            else foreach (var piece in Enumerable.Range(0, count).Reverse()) run(piece);
-        }
     }
 
     /// <summary>The long value is an object, which is stored at once, and not in a batch.</summary>

@@ -110,7 +110,16 @@ internal sealed class CheckpointSchedule
     {
         var due = new List<Item>();
         var database = _store.State.CollectExpired(_store.Timestamp, max: 5, due);
+        if (due.Count == 0 && KeysOf(_store.State.TableOf(0)!).Exists(item => item.DueAt <= _store.Timestamp))
+            throw new SafetyViolationException("R14: a key is due, but is not found");
         foreach (var item in due) _store.Apply(writer => RemovalIfUnchanged.Write<ExpireIfUnchanged>(writer, item, database), session: 0);
+    }
+
+    private static List<Item> KeysOf(KeyTable table)
+    {
+        var items = new List<Item>();
+        table.Scan(0, int.MaxValue, timestamp: 0, items);
+        return items;
     }
 
     private void Checkpoint()

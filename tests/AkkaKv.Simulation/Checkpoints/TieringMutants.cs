@@ -55,7 +55,7 @@ internal static class TieringMutants
         },
         new("a load counts as a write", "^R38: residency has made a key dirty")
         {
-            BeforeResidencyStep = ForLoadedValues(static (_, table, now, _) => table.Files.OnChanging(now, now)),
+            BeforeResidencyStep = ForLoadedValues(static (_, table, now, _) => table.Files.OnChanging(new TableChange(now, now))),
         },
         new("a stub is charged less", Differs)
         {

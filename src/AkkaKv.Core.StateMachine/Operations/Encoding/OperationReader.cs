@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -34,6 +35,9 @@ internal readonly ref struct OperationFrame(Operation operation, RequestArgument
 internal sealed class OperationReader
 {
     private const int RangesRetained = 1024;
+
+    /// <summary>Decoding skips over values, which the CPU cannot predict, so each command prefetches as many bytes further on.</summary>
+    private const int PrefetchDistance = 2048;
 
     private ArgumentRange[] _ranges = new ArgumentRange[16];
 
@@ -130,6 +134,7 @@ internal sealed class OperationReader
         if (end < 0) return false;
         frame = new OperationFrame(operation, new RequestArguments(commands, used), (int)valueBytesMax, (int)database);
         commands = commands[end..];
+        if (commands.Length >= PrefetchDistance + end) CpuCache.PrefetchBytes(commands.Slice(PrefetchDistance, end));
         return true;
     }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>The size of one key, or of several.</summary>
@@ -10,10 +12,16 @@ internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes,
     /// <summary>The longest string that is not <see cref="IsLarge"/>. An ordinary entry changes few of these.</summary>
     private const int OrdinaryStringBytesMax = 16 * 1024 * 1024;
 
-    public static KeySize Of(Item item)
+    /// <summary>Returns the size of an item that is stored in a table.</summary>
+    public static KeySize Of(Item item) => item.Location.Address.IsObject ? OfObject(item) : OfRecord(item.Header!.Value);
+
+    public static KeySize OfRecord(in RecordHeader header) =>
+        new(1, RecordItem.SnapshotBytesOf(header), 0, 0, DataFileFormat.IsSeparateRecord(header) ? StubTable.SavedBy(header) : 0);
+
+    public static KeySize OfObject(Item item)
     {
         var (bytes, isLarge) = (item.SnapshotBytes, IsLarge(item));
-        return new KeySize(1, bytes, isLarge ? bytes : 0, !isLarge && item.Location.Address.IsObject ? bytes : 0, OffloadableBytesOf(item));
+        return new KeySize(1, bytes, isLarge ? bytes : 0, isLarge ? 0 : bytes, OffloadableBytesOf(item));
     }
 
     /// <summary>Returns 0 for a key that always stays in memory with its value.</summary>
@@ -23,6 +31,7 @@ internal readonly record struct KeySize(long Count, long Bytes, long LargeBytes,
     public static bool IsLarge(Item item) =>
         item.Location.Address.IsObject && (item.Type != ItemType.String || item.SnapshotBytes > OrdinaryStringBytesMax);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public KeySize Plus(in KeySize other, int sign) => new(
         Count + (sign * other.Count), Bytes + (sign * other.Bytes), LargeBytes + (sign * other.LargeBytes),
         LongStringBytes + (sign * other.LongStringBytes), OffloadableBytes + (sign * other.OffloadableBytes));

@@ -7,7 +7,7 @@ internal readonly record struct Place(ushort Group, ushort Entry = 0);
 
 /// <summary>
 /// The <see cref="Place"/> of each block of a <see cref="SlabHeap"/>. Places differ between servers, so they are not in the records, whose
-/// size is replicated. Only <see cref="Search"/> may run beside another member.
+/// size is replicated. Only <see cref="Search"/> and <see cref="Prefetch"/> may run beside another member.
 /// </summary>
 internal sealed class PlaceMap
 {
@@ -21,13 +21,13 @@ internal sealed class PlaceMap
         get => _classes[address.Class] is { } places && address.Index < places.Count ? places[address.Index][0] : default;
         set
         {
-            if (_classes[address.Class] is not { } places) Volatile.Write(ref _classes[address.Class], places = new(blockLength: 1));
-            var before = places.CapacityBytes;
-            while (places.Count <= address.Index) places[places.Add()][0] = default;
-            Bytes += places.CapacityBytes - before;
+            if (_classes[address.Class] is not { } places || places.Count <= address.Index) places = GrowTo(address);
             places[address.Index][0] = value;
         }
     }
+
+    /// <summary>Prefetches the place of a block into the CPU cache.</summary>
+    public void Prefetch(BlockAddress address) => _classes[address.Class]?.Prefetch(address.Index);
 
     /// <summary>Follows a size class that has shrunk to this many blocks.</summary>
     public void Trim(int sizeClass, int count)
@@ -50,6 +50,15 @@ internal sealed class PlaceMap
             if (Volatile.Read(ref _classes[sizeClass]) is not { } places) continue;
             for (var index = 0; TryFind(places, isWanted, ref index); index++) yield return new BlockAddress(sizeClass, index);
         }
+    }
+
+    private SlabArray<Place> GrowTo(BlockAddress address)
+    {
+        if (_classes[address.Class] is not { } places) Volatile.Write(ref _classes[address.Class], places = new(blockLength: 1));
+        var before = places.CapacityBytes;
+        while (places.Count <= address.Index) places[places.Add()][0] = default;
+        Bytes += places.CapacityBytes - before;
+        return places;
     }
 
     private static bool TryFind(SlabArray<Place> places, bool[] isWanted, ref int index)

@@ -94,7 +94,7 @@ internal sealed class TableCapture : ITableReader
     }
 
     /// <summary>Follows a successful <see cref="TryPreserve"/>, outside the lock.</summary>
-    public void OnPreserved(Item item) => _onPreserved(item.MemoryBytes);
+    public void OnPreserved(long memoryBytes) => _onPreserved(memoryBytes);
 
     /// <summary>Replaces the contents of a list with the next items of the current file. They are valid until the next call.</summary>
     /// <returns>False at the end of a file. If that has any items, <see cref="EndFile"/> must follow.</returns>

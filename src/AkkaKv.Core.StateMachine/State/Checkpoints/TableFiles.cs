@@ -18,7 +18,7 @@ internal sealed class TableFiles
     /// <summary>The groups by their numbers. A group that has absorbed others also has their numbers.</summary>
     private readonly List<KeyGroup?> _groups = [null, null, null];
 
-    private readonly KeyGroup _all = new();
+    private KeySize _all;
     private KeyGroup _dirty = new();
     private TableCapture? _capture;
 
@@ -31,11 +31,11 @@ internal sealed class TableFiles
     /// <summary>The place of a key that has changed since the last capture began.</summary>
     public Place Dirty { get; private set; } = new(1);
 
-    public StateSize Size => new(
-        _all.Bytes, _dirty.Bytes, _all.Size.LargeBytes, _dirty.Size.LargeBytes, _all.Size.LongStringBytes - _dirty.Size.LongStringBytes);
+    public StateSize Size =>
+        new(_all.Bytes, _dirty.Bytes, _all.LargeBytes, _dirty.Size.LargeBytes, _all.LongStringBytes - _dirty.Size.LongStringBytes);
 
     /// <inheritdoc cref="KeySize.OffloadableBytes"/>
-    public long OffloadableBytes => _all.Size.OffloadableBytes;
+    public long OffloadableBytes => _all.OffloadableBytes;
 
     public long DirtyOffloadableBytes => _dirty.Size.OffloadableBytes;
 
@@ -57,31 +57,29 @@ internal sealed class TableFiles
 
     /* The writer. */
 
-    /// <summary>Called before a key changes. The items are the same if it changes in place, and null where the key is absent.</summary>
+    /// <summary>Called before a key changes. Both versions have the same address if it changes in place.</summary>
+    /// <param name="next">The place of a key that is being loaded from a file; with the group 0, the key becomes dirty.</param>
     /// <returns>The place that the key had.</returns>
-    public Place OnChanging(Item? old, Item? item)
+    public Place OnChanging(in TableChange change, Place next = default)
     {
-        var (address, capture) = (item?.Location.Address ?? default, (TableCapture?)null);
-        var place = default(Place);
+        var (place, capture) = (default(Place), (TableCapture?)null);
         lock (Gate)
         {
-            if (old is not null)
+            if (change.Old.Exists)
             {
-                if (_capture?.TryPreserve(old.Hash, old.Location.Address, address) == true) capture = _capture;
-                var size = KeySize.Of(old);
-                place = Leave(old.Location.Address, size);
-                _all.Change(size, 0, -1);
+                if (_capture?.TryPreserve(change.Hash, change.Old.Address, change.New.Address) == true) capture = _capture;
+                place = Leave(change.Old.Address, change.Old.Size);
+                _all = _all.Plus(change.Old.Size, -1);
             }
 
-            if (item is not null)
+            if (change.New.Exists)
             {
-                var size = KeySize.Of(item);
-                Enter(address, size, Dirty);
-                _all.Change(size, 0, +1);
+                Enter(change.New.Address, change.New.Size, next);
+                _all = _all.Plus(change.New.Size, +1);
             }
         }
 
-        capture?.OnPreserved(old!);
+        capture?.OnPreserved(change.Old.Memory.Bytes);
         return place;
     }
 
@@ -130,7 +128,7 @@ internal sealed class TableFiles
         }
 
         // The capture may have passed the new block already.
-        OnChanging(heap.Read(original, hash), heap.Read(copy, hash));
+        OnChanging(new TableChange(heap.Read(original, hash), heap.Read(copy, hash)));
     }
 
     /// <summary>Returns where a durable file has the value of a block's key; null if the value cannot leave memory now.</summary>
@@ -182,7 +180,7 @@ internal sealed class TableFiles
     {
         var size = KeySize.Of(item);
         Leave(address, size);
-        Enter(address, size, place.Group == 0 ? Dirty : place);
+        Enter(address, size, place);
     }
 
     /// <summary>Hands the dirty keys over to a capture, and returns their group.</summary>
@@ -241,6 +239,7 @@ internal sealed class TableFiles
 
     private void Enter(BlockAddress address, in KeySize size, Place place)
     {
+        if (place.Group == 0) place = Dirty;
         Places[address] = place;
         _groups[place.Group]!.Change(size, place.Entry, +1);
     }

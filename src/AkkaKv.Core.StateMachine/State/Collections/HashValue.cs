@@ -72,13 +72,8 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
     public HashValue Put(RequestArguments pairs, bool keepsOrder, TreeWriter? writer = null)
     {
         var hash = WithoutExpired(pairs);
-        var elements = hash.Elements;
         if (keepsOrder && hash.Fields.MayAppend(pairs.Count / 2, NameMap.SequencedFieldsMax))
-        {
-            for (var i = 0; i < pairs.Count; i += 2)
-                elements = new NameMap(elements).Put(pairs[i], pairs[i + 1], NameMap.SequencedFieldsMax, writer);
-            return hash with { Elements = elements };
-        }
+            return hash with { Elements = hash.Fields.PutAll(pairs, NameMap.SequencedFieldsMax, writer) };
 
         using var edit = new TreeEdit(pairs.Count / 2);
         for (var i = 0; i < pairs.Count; i += 2) NameTree.Put(edit, pairs[i], pairs[i + 1]);

@@ -70,6 +70,18 @@ internal readonly struct NameMap(Tree tree)
         : IsShort(name, value) ? PutShort(name, value, sequencedMax, writer)
         : PutHashed(name, value, writer);
 
+    /// <summary>Returns the tree as after a <see cref="Put"/> of each name. Only for a tree that <see cref="MayAppend"/>.</summary>
+    /// <param name="pairs">Each name, followed by its value.</param>
+    public Tree PutAll(RequestArguments pairs, int sequencedMax, TreeWriter? writer)
+    {
+        // The writer of a new key accepts only an empty tree until it has acquired that.
+        writer?.Acquire();
+        var elements = tree;
+        for (var i = PutIntoOnlyPage(ref elements, pairs, sequencedMax); i < pairs.Count; i += 2)
+            elements = new NameMap(elements).Put(pairs[i], pairs[i + 1], sequencedMax, writer);
+        return elements;
+    }
+
     /// <inheritdoc cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>
     public Tree Remove(RequestArguments names, int step, TreeWriter? writer)
     {
@@ -108,6 +120,33 @@ internal readonly struct NameMap(Tree tree)
         }
 
         return true;
+    }
+
+    /// <summary>Edits a copy of a sequenced tree for as long as it is one page, so that a page is allocated once for all names.</summary>
+    /// <returns>The number of arguments that have been used.</returns>
+    private static int PutIntoOnlyPage(ref Tree tree, RequestArguments pairs, int sequencedMax)
+    {
+        if (tree.Bytes > Page.OnlyPageBytesMax) return 0;
+        Span<byte> page = stackalloc byte[Page.OnlyPageBytesMax];
+        Span<byte> keyBuffer = stackalloc byte[NameTree.HashBytes + SequencedLengthMax];
+        var (length, used) = ((int)tree.Bytes, 0);
+        tree.CopyTo(page[..length]);
+        for (; used < pairs.Count && IsShort(pairs[used], pairs[used + 1]); used += 2)
+        {
+            var at = OffsetOf(page[..length], pairs[used]);
+            var (end, number) = at < length ? (Page.Read(page, at).End, NumberIn(Page.KeyAt(page, at)))
+                : (at, length == 0 ? 0 : NumberIn(Page.LastKeyOf(page[..length])) + 1);
+            if (at == length && (number > SequenceNumberMax || Page.Count(page[..length]) >= sequencedMax)) break;
+            var key = NameTree.KeyOf((uint)number, pairs[used], keyBuffer);
+            var newEnd = at + Page.LengthOf(key, pairs[used + 1]);
+            if (length + newEnd - end > page.Length) break;
+            page[end..length].CopyTo(page[newEnd..]);
+            Page.Write(page[at..], key, pairs[used + 1]);
+            length += newEnd - end;
+        }
+
+        if (used > 0) tree = new Tree(page[..length].ToArray(), length);
+        return used;
     }
 
     private static long NumberIn(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt32BigEndian(key);

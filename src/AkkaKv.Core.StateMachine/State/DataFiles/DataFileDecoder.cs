@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>Opens a data file, and has a decoder read it.</summary>
+/// <summary>Opens a data file, and has a decoder read it. It may be called on several threads at once.</summary>
 internal delegate void DataFileSource(DataFile file, DataFileDecoder decoder);
 
 /// <summary>Decodes one data file (<see cref="DataFileFormat"/>). Any fault causes a <see cref="SnapshotDamagedException"/>.</summary>
@@ -18,11 +18,10 @@ internal sealed class DataFileDecoder : ISnapshotBlocks
     private int _separateCount;
 
     /// <summary>Creates a decoder that loads the live items.</summary>
-    /// <param name="values">If not null, the separate values stay in the file.</param>
-    public DataFileDecoder(DataFile file, KeyTable table, SnapshotItemLoader loader, ValueStore? values = null)
+    public DataFileDecoder(DataFile file, LiveItemLoader loader)
     {
-        SkipsValues = values is not null;
-        (_file, _blocks, _loader) = (file, new SnapshotBlockReader(this), new LiveItemLoader(file, table, loader, values));
+        SkipsValues = loader.SkipsValues;
+        (_file, _blocks, _loader) = (file, new SnapshotBlockReader(this), loader);
         _items = new SnapshotItemReader(SnapshotFormat.Version, file.Id.Checkpoint, _loader);
     }
 

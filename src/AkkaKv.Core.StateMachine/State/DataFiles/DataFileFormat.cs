@@ -51,15 +51,21 @@ internal static class DataFileFormat
     public static bool IsSeparate(Item item, bool includesShort = false)
     {
         var valueBytes = item.SnapshotBytes - SnapshotFormat.ItemHeaderBytes - item.Key.Length;
-        if (!includesShort && valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * item.Key.Length)) return false;
+        if (!includesShort && IsShort(valueBytes, item.Key.Length)) return false;
         if (item is CollectionItem { Index: FieldExpiryIndex or ICacheableCollection }) return false;
         var bytesMax = item is CollectionItem collection && !IsDocument(collection) ? CollectionBytesMax : SeparateBytesMax;
         return item is RecordItem || Math.Max(valueBytes, item.MemoryBytes) <= bytesMax;
 
-        static bool IsDocument(CollectionItem value) =>
-            value is { Type: ItemType.Json } or { Type: ItemType.Hash, ElementCount: <= DocumentFieldsMax };
+        static bool IsDocument(CollectionItem value) => value is { Type: ItemType.Json } or { Type: ItemType.Hash, HasManyFields: false };
     }
+
+    /// <summary>Like <see cref="IsSeparate"/>, for a record, which is never too large.</summary>
+    public static bool IsSeparateRecord(in RecordHeader header) =>
+        !IsShort(RecordItem.SnapshotBytesOf(header) - SnapshotFormat.ItemHeaderBytes - header.KeyLength, header.KeyLength);
 
     /// <summary>Returns the start of the checksum of a value or a key list.</summary>
     public static uint SeedAt(long offset) => SnapshotFormat.Checksum(offset, []);
+
+    private static bool IsShort(long valueBytes, int keyLength) =>
+        valueBytes < Math.Max(SeparateBytesMin, (long)ValuePerKeyMin * keyLength);
 }

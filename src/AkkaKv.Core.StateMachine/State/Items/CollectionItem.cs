@@ -25,6 +25,13 @@ internal sealed class CollectionItem(
     /// </summary>
     public long OwnedSince { get; } = ownedSince ?? 0;
 
+    /// <summary>
+    /// True for a hash that exceeds a page and <see cref="DataFileFormat.DocumentFieldsMax"/>. A write in place changes the
+    /// <see cref="ElementCount"/> of the item that it replaces, but that item must leave the accounts with the size that it entered with.
+    /// </summary>
+    public bool HasManyFields { get; } =
+        type == ItemType.Hash && elements.Bytes > Page.OnlyPageBytesMax && elements.Count > DataFileFormat.DocumentFieldsMax;
+
     ref TreeOwnership ITreeOwner.Ownership => ref Ownership;
 
     public override ReadOnlySpan<byte> Key => key;

@@ -17,7 +17,8 @@ internal readonly record struct MemoryEstimate(long Bytes, long ObjectBytes)
 
     public static MemoryEstimate operator +(MemoryEstimate left, long bytes) => new(left.Bytes + bytes, left.ObjectBytes + bytes);
 
-    public static MemoryEstimate operator -(MemoryEstimate left, MemoryEstimate right) => left + (-1 * right);
+    public static MemoryEstimate operator -(MemoryEstimate left, MemoryEstimate right) =>
+        new(left.Bytes - right.Bytes, left.ObjectBytes - right.ObjectBytes);
 
     public static MemoryEstimate operator *(int factor, MemoryEstimate memory) => new(factor * memory.Bytes, factor * memory.ObjectBytes);
 

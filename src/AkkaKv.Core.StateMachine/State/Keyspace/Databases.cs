@@ -60,6 +60,8 @@ internal sealed class Databases
 
     public BlockReclaimer Reclaimer { get; }
 
+    public ViewPool RecordViews { get; } = new();
+
     /// <summary>True while no key or field expires (rule R26).</summary>
     public bool IsExpiryHeld { get; set; }
 
@@ -173,6 +175,13 @@ internal sealed class Databases
 
     /// <inheritdoc cref="ScriptCache.Trim"/>
     public void TrimScripts(long commandMemoryMax) => _scripts?.Compiled.Trim(commandMemoryMax);
+
+    /// <summary>Reuses the blocks and the views of the previous command.</summary>
+    public void BeginCommand()
+    {
+        Reclaimer.Reclaim();
+        RecordViews.BeginCommand();
+    }
 
     /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
     public Savepoint BeginScope(Features features) => new(UndoLog.Begin(features), Outcomes.Savepoint, Notifier.Position);

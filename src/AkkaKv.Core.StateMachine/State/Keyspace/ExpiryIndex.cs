@@ -6,17 +6,24 @@ namespace AkkaKv.Core.State;
 /// A four-ary min-heap of the keys that have an expiry or expiring fields. Every item stores its position in the heap, so an overwritten
 /// item is removed immediately and no stale entries accumulate. Used on the replica's thread only.
 /// </summary>
+/// <remarks>
+/// A key whose expiry is postponed, as that of a session is with every use, keeps its position. The heap is ordered by each key's
+/// <b>bound</b>: the time at which it was due when it last moved. The key moves only once that time is reached.
+/// </remarks>
 internal sealed class ExpiryIndex(SlabHeap items)
 {
     private const int Arity = 4;
     private const long Year2100Seconds = 4_102_444_800; // Caps each expiry so that their sum fits in 64 bits.
 
-    private readonly SlabArray<BlockAddress> _heap = new(blockLength: 1);
+    /// <summary>The most postponed keys that one search moves, which takes about two milliseconds.</summary>
+    private const int MovesPerSearchMax = 1024;
+
+    private readonly SlabArray<Node> _heap = new(blockLength: 1);
 
     /// <summary>The sum of the key expiries, in Unix seconds.</summary>
     private long _seconds;
 
-    /// <summary>The earliest expiry in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
+    /// <summary>The earliest bound in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
     public long Soonest { get; private set; } = Item.NoExpiry;
 
     /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
@@ -40,58 +47,64 @@ internal sealed class ExpiryIndex(SlabHeap items)
     /// <summary>The mean key expiry in Unix milliseconds, with each expiry capped at the year 2100. May be read from any thread.</summary>
     public long Mean => Count is > 0 and var count ? 1000 * (Volatile.Read(ref _seconds) / count) : 0;
 
-    /// <summary>Follows a write to a key. Either item is null if the key is absent then, and neither needs to expire.</summary>
-    public void Replace(Item? old, Item? item)
+    /// <summary>Follows a change of a key. Neither version needs to expire.</summary>
+    public void OnChange(in TableChange change)
     {
-        var (oldDue, due) = (old?.DueAt ?? Item.NoExpiry, item?.DueAt ?? Item.NoExpiry);
+        var (oldDue, due) = (change.Old.DueAt, change.New.DueAt);
         if (oldDue == Item.NoExpiry && due == Item.NoExpiry) return;
-        CountKey(old, -1);
-        CountKey(item, +1);
+        CountKey(change.Old, -1);
+        CountKey(change.New, +1);
         if (oldDue == Item.NoExpiry)
         {
-            SiftUp(item!.Location.Address, due, _heap.Add());
+            SiftUp(new Node(change.New.Address), due, _heap.Add());
             return;
         }
 
-        // The new item takes the place of the old one. Without one, the last item of the heap does.
-        var position = items.ExpiryPositionOf(old!.Location.Address);
-        Invariant.Holds(At(position) == old.Location.Address);
-        var address = due == Item.NoExpiry ? At(_heap.Count - 1) : item!.Location.Address;
-        if (due == Item.NoExpiry)
-        {
-            _heap.RemoveLast();
-            if (_heap.Count == 0) Soonest = Item.NoExpiry;
-            if (position == _heap.Count) return;
-            due = items.DueAt(address);
-        }
-
-        if (due < oldDue) SiftUp(address, due, position);
-        else if (due > oldDue) SiftDown(address, due, position);
-        else SetAt(address, due, position);
+        var position = items.ExpiryPositionOf(change.Old.Address);
+        Invariant.Holds(At(position).Address == change.Old.Address);
+        var bound = oldDue - At(position).Postponement;
+        if (due == Item.NoExpiry) Remove(position, bound);
+        else if (due < bound) SiftUp(new Node(change.New.Address), due, position);
+        else if (unchecked((ulong)(due - bound)) > Node.PostponementMax) SiftDown(new Node(change.New.Address), due, position);
+        else SetAt(new Node(change.New.Address, due - bound), bound, position);
     }
 
     /// <summary>Follows a record that has been copied to another address.</summary>
-    public void OnMoved(BlockAddress address) => At(items.ExpiryPositionOf(address)) = address;
+    public void OnMoved(BlockAddress address)
+    {
+        ref var node = ref At(items.ExpiryPositionOf(address));
+        node = new Node(address, node.Postponement);
+    }
+
+    /// <summary>Prefetches the node of a record into the CPU cache, if it has one.</summary>
+    public void Prefetch(BlockAddress address)
+    {
+        if (items.FindExpiryPosition(address) is >= 0 and var position) _heap.Prefetch(position);
+    }
 
     /// <summary>
     /// Appends the addresses of up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without
-    /// removing them from the index.
+    /// removing them from the index. Behind very many postponed keys, some are found only by the next calls.
     /// </summary>
     public void Collect(long now, int max, List<BlockAddress> into)
     {
         if (Soonest > now || max <= 0) return;
 
-        // Children never expire before their parent, so a breadth-first search only needs to descend below expired items.
-        var queue = new Queue<int>();
+        // No child has an earlier bound than its parent, so a breadth-first search only needs to descend below expired items.
+        var (queue, moves) = (new Queue<int>(), 0);
         queue.Enqueue(0);
         while (max > 0 && queue.TryDequeue(out var index))
         {
-            into.Add(At(index));
+            // A move changes only the nodes below this one, which the search has not reached.
+            for (; At(index).Postponement > 0 && BoundAt(index) <= now && moves < MovesPerSearchMax; moves++)
+                SiftDown(new Node(At(index).Address), items.DueAt(At(index).Address), index);
+            if (items.DueAt(At(index).Address) > now) continue;
+            into.Add(At(index).Address);
             max--;
             var first = (index * Arity) + 1;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (items.DueAt(At(child)) <= now) queue.Enqueue(child);
+                if (BoundAt(child) <= now) queue.Enqueue(child);
             }
         }
     }
@@ -106,61 +119,91 @@ internal sealed class ExpiryIndex(SlabHeap items)
         for (var i = 0; i < count; i++)
         {
             var (begin, end) = (i * (long)_heap.Count / count, (i + 1) * (long)_heap.Count / count);
-            into.Add(At((int)(begin + random.NextBelow(end - begin))));
+            into.Add(At((int)(begin + random.NextBelow(end - begin))).Address);
         }
     }
 
-    private ref BlockAddress At(int index) => ref _heap[index][0];
+    private ref Node At(int index) => ref _heap[index][0];
 
-    private void CountKey(Item? item, int change)
+    private long BoundAt(int index) => items.DueAt(At(index).Address) - At(index).Postponement;
+
+    private void CountKey(in Footprint key, int sign)
     {
-        if (item is null || item.ExpireAt == Item.NoExpiry) return;
-        var memory = change * item.Memory;
-        (Count, Memory) = (Count + change, Memory + memory);
-        OffloadableBytes += change * KeySize.OffloadableBytesOf(item);
-        if (item.IsLock) LockOffloadableBytes += change * KeySize.OffloadableBytesOf(item);
-        if (item.IsLock) (LockCount, LockMemory) = (LockCount + change, LockMemory + memory);
-        _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
+        if (key.ExpireAt == Item.NoExpiry) return;
+        var (memory, offloadableBytes) = (sign * key.Memory, sign * key.Size.OffloadableBytes);
+        Count += sign;
+        Memory += memory;
+        OffloadableBytes += offloadableBytes;
+        _seconds += sign * Math.Min(key.ExpireAt / 1000, Year2100Seconds);
+        if (!key.IsLock) return;
+        LockCount += sign;
+        LockMemory += memory;
+        LockOffloadableBytes += offloadableBytes;
     }
 
-    private void SiftUp(BlockAddress address, long due, int index)
+    /// <summary>The last node of the heap takes the place of the removed one.</summary>
+    private void Remove(int index, long removedBound)
+    {
+        var last = At(_heap.Count - 1);
+        _heap.RemoveLast();
+        if (_heap.Count == 0) Soonest = Item.NoExpiry;
+        if (index == _heap.Count) return;
+        var due = items.DueAt(last.Address);
+        if (due < removedBound) SiftUp(new Node(last.Address), due, index);
+        else SiftDown(new Node(last.Address), due, index);
+    }
+
+    private void SiftUp(Node node, long bound, int index)
     {
         while (index > 0)
         {
             var parent = (index - 1) / Arity;
-            var parentDue = items.DueAt(At(parent));
-            if (parentDue <= due) break;
-            SetAt(At(parent), parentDue, index);
+            var parentBound = BoundAt(parent);
+            if (parentBound <= bound) break;
+            SetAt(At(parent), parentBound, index);
             index = parent;
         }
 
-        SetAt(address, due, index);
+        SetAt(node, bound, index);
     }
 
-    private void SiftDown(BlockAddress address, long due, int index)
+    private void SiftDown(Node node, long bound, int index)
     {
         while (true)
         {
             var first = (index * Arity) + 1;
-            var soonest = -1;
-            var soonestDue = due;
+            var (soonest, soonestBound) = (-1, bound);
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (items.DueAt(At(child)) is var childDue && childDue < soonestDue) (soonest, soonestDue) = (child, childDue);
+                if (BoundAt(child) is var childBound && childBound < soonestBound) (soonest, soonestBound) = (child, childBound);
             }
 
             if (soonest < 0) break;
-            SetAt(At(soonest), soonestDue, index);
+            SetAt(At(soonest), soonestBound, index);
             index = soonest;
         }
 
-        SetAt(address, due, index);
+        SetAt(node, bound, index);
     }
 
-    private void SetAt(BlockAddress address, long due, int index)
+    private void SetAt(Node node, long bound, int index)
     {
-        At(index) = address;
-        items.ExpiryPositionOf(address) = index;
-        if (index == 0) Soonest = due;
+        At(index) = node;
+        items.ExpiryPositionOf(node.Address) = index;
+        if (index == 0) Soonest = bound;
+    }
+
+    /// <summary>A key in the heap. The distance from its bound takes only the bits that its address leaves free.</summary>
+    private readonly struct Node(BlockAddress address, long postponement = 0)
+    {
+        /// <summary>More than four hours. A key that is postponed further moves at once.</summary>
+        public const long PostponementMax = (1L << (64 - BlockAddress.BitCount)) - 1;
+
+        private readonly long _bits = address.Bits | (postponement << BlockAddress.BitCount);
+
+        public BlockAddress Address => new(_bits & ((1L << BlockAddress.BitCount) - 1));
+
+        /// <summary>The milliseconds by which the key is due after its bound.</summary>
+        public long Postponement => _bits >>> BlockAddress.BitCount;
     }
 }

@@ -165,16 +165,15 @@ internal sealed class KeyTable
 
     /// <summary>
     /// Enters an item that is stored in <see cref="Heap"/> in place of <paramref name="old"/>, or adds it if that is null. The caller frees
-    /// the old block.
+    /// the old block. If both have the same block, its header is written here, once the old version has been preserved.
     /// </summary>
+    /// <param name="next">The place of a key that is being loaded from a file.</param>
     /// <returns>The place that the old item had.</returns>
-    public Place Link(Item? old, Item item)
+    public Place Link(Item? old, Item item, Place next = default)
     {
-        var (number, address) = (NumberOf(item.Hash), item.Location.Address);
-        Observer?.OnChanging(old, item);
-        CacheableKeys.OnChange(old, item);
-        var place = Files.OnChanging(old, item);
-        Preserve(item.Hash, old?.Location.Address ?? default, address);
+        var change = new TableChange(old, item);
+        var place = Account(change, old, item, next);
+        var (number, address) = (NumberOf(change.Hash), change.New.Address);
         if (_partitions[number] is not { } partition)
         {
             partition = new KeyPartition(Heap, (uint)number << PartitionShift);
@@ -182,17 +181,14 @@ internal sealed class KeyTable
             Volatile.Write(ref _partitions[number], partition);
         }
 
-        CountStubs(old, item);
-        Account(item, +1);
-        Expiries.Replace(old, item);
         if (old is not null)
         {
-            Account(old, -1);
-            partition.Replace(item.Hash, old.Location.Address, address);
+            if (change.Old.Address == address) Heap.WriteHeader(address, ((RecordItem)item).Record.Header);
+            partition.Replace(change.Hash, change.Old.Address, address);
             return place;
         }
 
-        partition.Add(item.Hash, address);
+        partition.Add(change.Hash, address);
         (_slotCounts ??= new int[HashSlot.Count])[HashSlot.Of(item.Key)]++;
         Volatile.Write(ref _count, _count + 1);
         return place;
@@ -201,17 +197,12 @@ internal sealed class KeyTable
     /// <summary>Removes an item, which must be in the table, and returns the place that it had. The caller frees its block.</summary>
     public Place Unlink(Item item)
     {
-        var number = NumberOf(item.Hash);
-        Observer?.OnChanging(item, null);
-        CacheableKeys.OnChange(item, null);
-        var place = Files.OnChanging(item, null);
-        Preserve(item.Hash, item.Location.Address, default);
+        var change = new TableChange(item, null);
+        var place = Account(change, item, null, next: default);
+        var number = NumberOf(change.Hash);
         var partition = _partitions[number]!;
-        partition.Remove(item.Hash, item.Location.Address);
-        Expiries.Replace(item, null);
+        partition.Remove(change.Hash, change.Old.Address);
         _slotCounts![HashSlot.Of(item.Key)]--;
-        CountStubs(item, null);
-        Account(item, -1);
         Volatile.Write(ref _count, _count - 1);
         if (partition.Count > 0) return place;
         _used--;
@@ -219,12 +210,11 @@ internal sealed class KeyTable
         return place;
     }
 
-    /// <summary>Rewrites the header of a record without moving it, and returns the new view. The caller then links that.</summary>
-    public RecordItem Rewrite(RecordItem old, in RecordHeader header)
+    /// <summary>Prefetches what a write to a key changes beside its record, which should be in the CPU cache already.</summary>
+    public void PrefetchAccounts(BlockAddress address)
     {
-        Files.OnChanging(old, old);
-        Preserve(old.Hash, old.Location.Address, default);
-        return Heap.Write(old.Location.Address, header, old.Hash);
+        Files.Places.Prefetch(address);
+        Expiries.Prefetch(address);
     }
 
     /// <summary>Follows a record that has been copied to another address. The caller then frees the original.</summary>
@@ -287,6 +277,23 @@ internal sealed class KeyTable
         }
     }
 
+    /// <summary>Hands a change to every account, while readers still find the old version. Returns the place of that.</summary>
+    private Place Account(in TableChange change, Item? old, Item? item, Place next)
+    {
+        Observer?.OnChanging(old, item);
+        var place = Files.OnChanging(change, next);
+        Preserve(change.Hash, change.Old.Address, change.New.Address);
+        Expiries.OnChange(change);
+        CountStubs(old, item);
+        ItemMemory += change.New.Memory - change.Old.Memory;
+        if (!change.Old.Address.IsObject && !change.New.Address.IsObject) return place;
+
+        CacheableKeys.OnChange(old, item);
+        if (change.New.Address.IsObject) CountObject(item!, change.New, +1);
+        if (change.Old.Address.IsObject) CountObject(old!, change.Old, -1);
+        return place;
+    }
+
     private void CountStubs(Item? old, Item? item)
     {
         if (old is not null && Heap.StubOf(old) is { } stub)
@@ -298,14 +305,12 @@ internal sealed class KeyTable
         if (item is ColdItem cold) Heap.Stubs.Change(cold, +1);
     }
 
-    private void Account(Item item, int sign)
+    private void CountObject(Item item, in Footprint footprint, int sign)
     {
-        var memory = sign * item.Memory;
-        ItemMemory += memory;
-        if (item.Location.Address.IsObject) OnObjectChanged(item, sign * memory.Bytes, isLinked: sign > 0);
+        OnObjectChanged(item, footprint.Memory.Bytes, isLinked: sign > 0);
         if (!IsLargeCollection(item)) return;
-        LargeCollectionBytes += memory.Bytes;
-        OffloadableCollectionBytes += sign * KeySize.OffloadableBytesOf(item);
+        LargeCollectionBytes += sign * footprint.Memory.Bytes;
+        OffloadableCollectionBytes += sign * footprint.Size.OffloadableBytes;
     }
 
     private void OnObjectChanged(Item item, long bytes, bool isLinked)

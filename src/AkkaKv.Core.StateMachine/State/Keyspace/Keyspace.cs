@@ -46,7 +46,7 @@ internal sealed class Keyspace(int number, Databases owner)
     public WriteTarget LookupStored(ReadOnlySpan<byte> key, long timestamp, ItemAccess access)
     {
         var hash = Table.Hash(key);
-        var item = Table.FindStored(key, hash, access);
+        var item = Table.FindStored(key, hash, access, owner.RecordViews.Take());
         if (item is null) return new WriteTarget(key, hash, null);
         if (item.IsExpired(timestamp))
         {
@@ -70,9 +70,7 @@ internal sealed class Keyspace(int number, Databases owner)
         var header = RecordHeader.OfString(target.Key.Length, value, version, expireAt);
         if (header.Fits)
         {
-            var record = Table.Heap.Allocate(header, target.Key, target.Hash);
-            value.CopyTo(record.Record.Value);
-            Link(target.Item, record);
+            value.CopyTo(LinkString(target, header));
         }
         else if (array is null && target.Item?.ExpireAt == expireAt && target.Item.IsLock == header.IsLock
             && TryOverwrite(target.Item, value.Length, version, out var bytes))
@@ -95,8 +93,9 @@ internal sealed class Keyspace(int number, Databases owner)
             var header = record.Record.Header with { Version = version, ExpireAt = expireAt, KeyLength = target.Key.Length };
             if (header.Fits)
             {
-                var copy = Table.Heap.Allocate(header, target.Key, target.Hash);
-                record.CopyValueTo(copy.Record);
+                // A reader could not traverse a page that changes while it is copied, so only the key's own elements stay in their block.
+                var copy = NextRecord(target, header, mayReuseBlock: record.IsSameAs(target.Item));
+                if (!copy.IsSameAs(record)) record.CopyValueTo(copy.Record);
                 Link(target.Item, copy);
                 return;
             }
@@ -224,12 +223,13 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Enters an item that is already stored in the table's heap, in place of <paramref name="old"/>.</summary>
-    public void Link(Item? old, Item item, in Lineage lineage = default)
+    /// <param name="next">The place of a key that is being loaded from a file.</param>
+    public void Link(Item? old, Item item, in Lineage lineage = default, Place next = default)
     {
         var table = Table;
         item.Usage = old?.Usage ?? Usage.New(Clock);
         table.Heap.SetUsage(item.Location.Address, item.Usage);
-        var place = table.Link(old, item);
+        var place = table.Link(old, item, next);
         owner.Observers.OnWrite(number, old, item);
         _undoLog.Record(this, old, place, item, lineage);
     }
@@ -273,23 +273,40 @@ internal sealed class Keyspace(int number, Databases owner)
 
     private Span<byte> EditRecord(scoped in WriteTarget target, scoped in RecordHeader header)
     {
-        var old = target.Item;
-        RecordItem item;
-        if (old is RecordItem record && old.Location.Address.Class == header.Class && !MustPreserve(old) && !owner.Reclaimer.IsHeld(old)
-            && Table.Heap.StubOf(old) is null)
-        {
-            item = Table.Rewrite(record, header);
-        }
-        else
-        {
-            item = Table.Heap.Allocate(header, target.Key, target.Hash);
-            old?.Value.CopyTo(item.Record.Value);
-        }
+        var old = target.Item is { } item ? item.Value : default;
+        var value = LinkString(target, header);
+        if (!old.Overlaps(value)) old.CopyTo(value);
+        value[old.Length..].Clear();
+        return value;
+    }
 
-        item.Record.Value[(old?.Value.Length ?? 0)..].Clear();
-        Link(old, item);
+    /// <summary>Makes a key a string record, and returns its value for the caller to fill. Readers tolerate a torn string.</summary>
+    private Span<byte> LinkString(scoped in WriteTarget target, scoped in RecordHeader header)
+    {
+        var item = NextRecord(target, header, mayReuseBlock: target.Item?.Type == ItemType.String);
+        Link(target.Item, item);
         return item.Record.Value;
     }
+
+    /// <summary>Returns the view of a key's next record. It stays in its block if it fits and nothing needs the old one.</summary>
+    private RecordItem NextRecord(scoped in WriteTarget target, scoped in RecordHeader header, bool mayReuseBlock)
+    {
+        var (table, view) = (Table, owner.RecordViews.Take());
+        if (mayReuseBlock && target.Item is RecordItem old && HasSameLayout(old, header) && !IsBlockNeeded(table, old))
+            table.Heap.Reuse(old, header, view);
+        else
+            table.Heap.Allocate(header, target.Key, target.Hash, view);
+        return view;
+    }
+
+    /// <summary>Readers compare the key while the record changes, so the key must not move.</summary>
+    private static bool HasSameLayout(RecordItem old, in RecordHeader header) =>
+        old.Location.Address.Class == header.Class && old.Record.Header.KeyOffset == header.KeyOffset;
+
+    /// <summary>Returns true if a rollback, a slow read or an index needs a record as it is, or if the block has only its stub.</summary>
+    private bool IsBlockNeeded(KeyTable table, RecordItem old) =>
+        _undoLog.MustPreserve(old) || owner.Reclaimer.IsHeld(old) || table.Observer?.ReadsValueOf(old) == true
+        || table.Heap.StubOf(old) is not null;
 
     /// <summary>A growing value gets one sixteenth of spare capacity, because it is likely to grow again.</summary>
     private Span<byte> EditLongString(scoped in WriteTarget target, scoped in RecordHeader header)
@@ -321,7 +338,7 @@ internal sealed class Keyspace(int number, Databases owner)
         if (item is not StringItem text) return false;
         owner.Observers.OnWrite(number, item, item);
         if (MustPreserve(item)) return false;
-        Table.Files.OnChanging(item, item);
+        Table.Files.OnChanging(new TableChange(item, item));
         return text.TryOverwrite(length, version, out value);
     }
 }

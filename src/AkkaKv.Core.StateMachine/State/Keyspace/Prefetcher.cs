@@ -14,7 +14,8 @@ namespace AkkaKv.Core.State;
 /// prefetching).
 /// </para>
 /// </summary>
-internal sealed class Prefetcher
+/// <param name="isForWriter">True for the thread that applies entries, which also prefetches what a write changes beside the key.</param>
+internal sealed class Prefetcher(bool isForWriter = false)
 {
     /// <summary>
     /// The number of keys in a batch. A CPU cannot have more loads in flight, and the pages of this many keys still fit in its cache.
@@ -58,7 +59,9 @@ internal sealed class Prefetcher
         foreach (var hint in hints)
         {
             if (state.TableOf(hint.Database) is not { } table) continue;
-            if (table.Heap.ObjectAt(table.FindByHash(hint.Hash)) is not CollectionItem { Elements.Root: { } root } collection) continue;
+            var address = table.FindByHash(hint.Hash);
+            if (isForWriter) table.PrefetchAccounts(address);
+            if (table.Heap.ObjectAt(address) is not CollectionItem { Elements.Root: { } root } collection) continue;
             CpuCache.PrefetchLine(collection.KeyArray);
             CpuCache.PrefetchLine(collection.Index);
             CpuCache.PrefetchHalf(root);

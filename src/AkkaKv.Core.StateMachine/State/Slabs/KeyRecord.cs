@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using AkkaKv.Resp;
 
@@ -13,7 +14,11 @@ internal readonly record struct RecordHeader(
     bool IsStub = false)
 {
     /// <summary>The offset of the key in the record.</summary>
-    public int KeyOffset => KeyRecord.HeaderBytes(ExpireAt != Item.NoExpiry, OrderLength > 0);
+    public int KeyOffset
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => KeyRecord.HeaderBytes(ExpireAt != Item.NoExpiry, OrderLength > 0);
+    }
 
     /// <summary>The length of the record, before it is rounded up to a size class.</summary>
     public long Bytes => (long)KeyOffset + KeyLength + ValueLength + OrderLength;
@@ -61,13 +66,14 @@ internal readonly struct KeyRecord
     /// <summary>The byte that fills a freed block. It sets <see cref="RecordFlags.IsFree"/>.</summary>
     private const byte PoisonByte = 0xDB;
 
-    /// <summary>Only the start of a long block is poisoned, which keeps a deletion cheap.</summary>
-    private const int PoisonedBytesMax = 1024;
+    /// <summary>Only the header and the start of the key are poisoned. The rest of a block is rarely in the CPU cache.</summary>
+    private const int PoisonedBytesMax = 64;
 
     private readonly byte[] _slab;
     private readonly int _keyStart;
 
-    private KeyRecord(byte[] slab, int offset, in RecordHeader header)
+    /// <summary>Describes a block as if it had this header, without reading or writing it.</summary>
+    public KeyRecord(byte[] slab, int offset, in RecordHeader header)
     {
         _slab = slab;
         _keyStart = offset + header.KeyOffset;
@@ -94,6 +100,7 @@ internal readonly struct KeyRecord
 
     public Span<byte> Order => _slab.AsSpan(_keyStart + Header.KeyLength + Header.ValueLength, Header.OrderLength);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int HeaderBytes(bool hasExpiry, bool hasOrder) =>
         (hasExpiry ? PositionEnd : ExpiryOffset) + (hasOrder ? sizeof(ushort) : 0);
 
@@ -146,7 +153,12 @@ internal readonly struct KeyRecord
     /// <summary>Marks a block as free. Code that still uses its record then fails at once, and not only when the block is reused.</summary>
     public static void Poison(Span<byte> block) => block[..Math.Min(block.Length, PoisonedBytesMax)].Fill(PoisonByte);
 
-    public static bool IsPoisoned(Span<byte> block) => ((RecordFlags)(Field<long>(block, 0) >>> FlagsShift) & RecordFlags.IsFree) != 0;
+    public static bool IsPoisoned(Span<byte> block) => (FlagsOf(block) & RecordFlags.IsFree) != 0;
+
+    /// <summary>Returns true if a block that is not free has an expiry.</summary>
+    public static bool HasExpiry(Span<byte> block) => (FlagsOf(block) & RecordFlags.HasExpiry) != 0;
+
+    private static RecordFlags FlagsOf(Span<byte> block) => (RecordFlags)(Field<long>(block, 0) >>> FlagsShift);
 
     private static ref T Field<T>(Span<byte> block, int offset)
         where T : struct => ref MemoryMarshal.AsRef<T>(block[offset..]);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Core.State;
 
@@ -57,6 +58,9 @@ internal sealed class SizeClass(int number)
     /// <inheritdoc cref="SlabArray{T}.CapacityBytes"/>
     public long CapacityBytes => _blocks.CapacityBytes;
 
+    /// <inheritdoc cref="SlabArray{T}.HasSmallSlab"/>
+    public bool HasSmallSlab => _blocks.HasSmallSlab;
+
     /// <summary>The bytes after the last block, and those of the free blocks that even a small class may keep.</summary>
     public long UnusedBytes => CapacityBytes - ((long)Math.Max(0, _blocks.Count - _freeMin) * BlockBytes);
 
@@ -72,6 +76,7 @@ internal sealed class SizeClass(int number)
     public Span<byte> this[int index] => _blocks[index];
 
     /// <summary>Returns the smallest class for a record. Records have at least 16 bytes, so it is above the object class.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int NumberFor(int bytes)
     {
         var stepLog2 = Math.Max(StepMinLog2, BitOperations.Log2((uint)bytes - 1) - ClassesPerDoublingLog2);
@@ -79,6 +84,7 @@ internal sealed class SizeClass(int number)
     }
 
     /// <summary>Returns the size of the blocks of a class.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int BytesOf(int number)
     {
         var doublings = Math.Max(0, ((number - 1) >> ClassesPerDoublingLog2) - 1);

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
@@ -27,12 +28,20 @@ internal sealed class SlabArray<T>(int blockLength)
     /// <summary>The size of all slabs, in bytes.</summary>
     public long CapacityBytes => _capacity * blockLength * Unsafe.SizeOf<T>();
 
+    /// <summary>True until the first slab has its full size.</summary>
+    public bool HasSmallSlab => _capacity < BlocksPerSlab;
+
     private int BlocksPerSlab => 1 << _shift;
 
     /// <summary>Returns a block. The span is valid until <see cref="Count"/> changes.</summary>
-    public Span<T> this[int index] => _slabs[index >> _shift].AsSpan(OffsetOf(index), blockLength);
+    public Span<T> this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _slabs[index >> _shift].AsSpan(OffsetOf(index), blockLength);
+    }
 
     /// <summary>Finds a block. Returns false if it has been removed, and its slab with it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryLocate(int index, out T[] slab, out int offset)
     {
         var slabs = Volatile.Read(ref _slabs);
@@ -45,10 +54,16 @@ internal sealed class SlabArray<T>(int blockLength)
         return found is not null && (number > 0 || offset + blockLength <= found.Length);
     }
 
+    /// <summary>Prefetches the start of a block into the CPU cache, if the block exists. For any thread.</summary>
+    public void Prefetch(int index)
+    {
+        if (TryLocate(index, out var slab, out var offset)) CpuCache.PrefetchElement(slab, offset * Unsafe.SizeOf<T>());
+    }
+
     /// <summary>Appends a block with undefined contents, and returns its index.</summary>
     public int Add()
     {
-        if (Count == _capacity && _capacity < BlocksPerSlab) ResizeFirstSlab(Math.Max(1, 2 * Count));
+        if (Count == _capacity && HasSmallSlab) ResizeFirstSlab(Math.Max(1, 2 * Count));
         else if (Count == _capacity) AddSlab();
         return Count++;
     }

@@ -94,12 +94,19 @@ internal sealed class SlabHeap
     /// <summary>Returns the number of addresses in a class, including free ones.</summary>
     public int CountOf(int sizeClass) => sizeClass == BlockAddress.ObjectClass ? _objects.Count : _classes[sizeClass]?.BlockCount ?? 0;
 
-    /// <summary>Creates a record with a key, and returns its view. The caller fills the value.</summary>
-    public RecordItem Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash)
+    /// <summary>Creates a record with a key, and points a view at it. The caller fills the value.</summary>
+    public void Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash, RecordItem view)
     {
-        var item = Write(Reserve(header), header, hash);
-        key.CopyTo(item.Record.Key);
-        return item;
+        var address = Reserve(header);
+        view.Bind(WriteHeader(address, header), hash, new ItemLocation(_identity, address), usage: default);
+        key.CopyTo(view.Record.Key);
+    }
+
+    /// <summary>Points a view at the next version of a record in the same block. <see cref="KeyTable.Link"/> writes its header.</summary>
+    public void Reuse(RecordItem old, in RecordHeader header, RecordItem view)
+    {
+        Invariant.Holds(TryLocate(old.Location.Address, out var slab, out var offset, out _));
+        view.Bind(new KeyRecord(slab, offset, header), old.Hash, old.Location, old.Usage);
     }
 
     /// <summary>Takes a block for a record, without touching its memory.</summary>
@@ -112,19 +119,14 @@ internal sealed class SlabHeap
         return address;
     }
 
-    /// <summary>Writes the header of a block. Different blocks may be written on different threads while none is taken or freed.</summary>
+    /// <summary>Returns true if taking another block may replace the slab of this one with a copy.</summary>
+    public bool MayCopySlabOf(BlockAddress address) => _classes[address.Class]!.HasSmallSlab;
+
+    /// <summary>Writes the header of a block. While none is freed, any thread may do so, unless <see cref="MayCopySlabOf"/> it.</summary>
     public KeyRecord WriteHeader(BlockAddress address, in RecordHeader header)
     {
         Invariant.Holds(TryLocate(address, out var slab, out var offset, out _));
         return KeyRecord.Write(slab, offset, header);
-    }
-
-    /// <summary>Writes the header of the record at an address, and returns its view. The header must have the record's class.</summary>
-    public RecordItem Write(BlockAddress address, in RecordHeader header, ulong hash)
-    {
-        var item = new RecordItem();
-        item.Bind(WriteHeader(address, header), hash, new ItemLocation(_identity, address), usage: default);
-        return item;
     }
 
     /// <summary>Copies an item into a record if it fits, and otherwise keeps the object. Sets the item's location.</summary>
@@ -133,10 +135,13 @@ internal sealed class SlabHeap
     {
         if (!staysObject && item.Header is { Fits: true } header)
         {
-            var stored = Allocate(item is ColdItem ? StubTable.HeaderFor(header) : header, item.Key, item.Hash);
-            if (item is ColdItem cold) Stubs.Encode(header, cold.Address, stored.Record.Value);
-            else item.CopyValueTo(stored.Record);
-            item.Location = stored.Location;
+            var stored = item is ColdItem ? StubTable.HeaderFor(header) : header;
+            var address = Reserve(stored);
+            var record = WriteHeader(address, stored);
+            item.Key.CopyTo(record.Key);
+            if (item is ColdItem cold) StubTable.Encode(header, Stubs.NumberOf(cold.Address.File), cold.Address.Offset, record.Value);
+            else item.CopyValueTo(record);
+            item.Location = new ItemLocation(_identity, address);
             return;
         }
 
@@ -191,6 +196,14 @@ internal sealed class SlabHeap
 
     /// <summary>Returns the <see cref="Item.DueAt"/> of an item that is in the expiry index.</summary>
     public long DueAt(BlockAddress address) => address.IsObject ? ObjectAt(address)!.DueAt : KeyRecord.ExpiryIn(BlockAt(address));
+
+    /// <summary>Returns the position in the expiry index of a record; -1 if it has no expiry, or if the address has no record.</summary>
+    public int FindExpiryPosition(BlockAddress address)
+    {
+        if (!TryLocate(address, out var slab, out var offset, out var bytes)) return -1;
+        var block = slab.AsSpan(offset, bytes);
+        return KeyRecord.HasExpiry(block) ? KeyRecord.ExpiryPositionIn(block) : -1;
+    }
 
     /// <summary>Returns the position in the expiry index of an item that has a <see cref="Item.DueAt"/>.</summary>
     public ref int ExpiryPositionOf(BlockAddress address) =>

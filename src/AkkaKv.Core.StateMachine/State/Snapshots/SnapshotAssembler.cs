@@ -22,6 +22,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private long _itemsExpected;
     private SnapshotItemReader? _items;
     private SnapshotItemLoader? _loader;
+    private CheckpointLoader? _files;
     private long _itemsInFiles;
 
     /// <summary>The block of <see cref="ExpiryOverride"/>s that waits for its data file.</summary>
@@ -142,7 +143,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             throw Damaged("the header holds a negative number");
         if (!StoreRegistry.TryDecode(payload, out _registry)) throw Damaged("the store registry is malformed");
         _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
-        _loader = new SnapshotItemLoader(_state, onItem, RunPieces);
+        _loader = new SnapshotItemLoader(_state, onItem, new Lock());
         _items = new SnapshotItemReader(
             Version, index, digest is null ? _loader : new SnapshotItemVerifier((database, _, hash) => digest.AddItem(database, hash)));
     }
@@ -271,8 +272,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         digest?.AddFile(file, _overrides);
         _overrides = [];
         _itemsInFiles += file.LiveCount;
-        var values = Preload.Defers(file) ? Values : null;
-        if (loadsItems) DataFiles(file, new DataFileDecoder(file, State.OpenForRestore(file.Database).Table, _loader!, values));
+        if (loadsItems) (_files ??= new CheckpointLoader(State, onItem)).Add(file, Preload.Defers(file) ? Values : null);
     }
 
     private void ReadFooter(ReadOnlySpan<byte> payload)
@@ -281,7 +281,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         var items = payload.TakeInt64();
         var blocks = payload.TakeInt64();
         if (_items!.IsInCollection) throw Damaged("elements are missing");
-        if (_items.Complete() is { } problem) throw Damaged(problem);
+        if ((_items.Complete() ?? _files?.Load(DataFiles!, RunPieces)) is { } problem) throw Damaged(problem);
         if (items != _itemsExpected || items != _items.Count + _itemsInFiles) throw Damaged("the number of items does not match");
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());

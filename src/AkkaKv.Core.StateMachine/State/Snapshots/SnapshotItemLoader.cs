@@ -8,8 +8,8 @@ namespace AkkaKv.Core.State;
 /// </summary>
 /// <param name="state">Receives the items, unless it is <see cref="KeyValueState.IsMetadataOnly"/>.</param>
 /// <param name="onItem">Receives each item, except staged ones and those of slots that have moved to another shard.</param>
-/// <param name="runPieces">Runs the independent parts of the work; null to run them one after another.</param>
-internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, PieceRunner? runPieces) : ISnapshotItems
+/// <param name="gate">Guards the state, into which other loaders may put items at the same time.</param>
+internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, Lock gate) : ISnapshotItems
 {
     private const string KeyOccursTwice = "a key occurs twice";
 
@@ -17,9 +17,10 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     private const int DiscardedBytesMax = 256 * 1024;
 
     private readonly CollectionBuilder _collection = new();
+    private readonly RecordBatch _batch = new(gate);
 
-    /// <summary>The batch that is being collected, and the previous one, which is filled and not yet linked.</summary>
-    private (RecordBatch Next, RecordBatch Filled) _batches = (new(), new());
+    /// <summary>The file of the last stub, and its number in the <see cref="StubTable"/>.</summary>
+    private (ValueFile? File, int Number) _stubs;
 
     private bool _hasDuplicate;
     private int _database;
@@ -33,8 +34,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         if (TryAddRecord(database, RecordHeader.OfString(key.Length, value, version, expireAt), key, value)) return null;
-        if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt)) return KeyOccursTwice;
-        SetPlace(database, key);
+        if (!TryRestore(database, key, value, version, expireAt, array: null)) return KeyOccursTwice;
         SinkFor(database, key)?.Invoke(database, new StringItem(key, value, version, expireAt));
         return null;
     }
@@ -42,9 +42,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     public string? AddLongString(int database, ReadOnlySpan<byte> key, BlockTail value, LogIndex version, long expireAt)
     {
         if (value.Array is not { } array) return null;
-        if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, array, version, expireAt, array))
-            return KeyOccursTwice;
-        SetPlace(database, key);
+        if (!TryRestore(database, key, array, version, expireAt, array)) return KeyOccursTwice;
         SinkFor(database, key)?.Invoke(database, new StringItem(key.ToArray(), hash: 0, array, array.Length, version, expireAt));
         return null;
     }
@@ -85,23 +83,29 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
 
         var header = _collection.Header;
         var sink = SinkFor(_database, header.Key);
-        if (!_collection.TryComplete(!state.IsMetadataOnly || sink is not null, out var elements, out var index))
-            return "a collection is invalid";
-        if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(header, elements, index)) return KeyOccursTwice;
-        SetPlace(_database, header.Key);
-        sink?.Invoke(_database, new CollectionItem(header.Key, 0, header.Type.Code, elements, index, header.Version, header.ExpireAt));
-        return null;
+
+        // Building an index takes temporary memory, which a nearly full heap does not have for several loaders at once.
+        lock (gate)
+        {
+            if (!_collection.TryComplete(!state.IsMetadataOnly || sink is not null, out var elements, out var index))
+                return "a collection is invalid";
+            if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(header, elements, index)) return KeyOccursTwice;
+            SetPlace(_database, header.Key);
+            sink?.Invoke(_database, new CollectionItem(header.Key, 0, header.Type.Code, elements, index, header.Version, header.ExpireAt));
+            return null;
+        }
     }
 
     /// <summary>Adds a key whose value stays in its data file.</summary>
     public void AddCold(int database, in ItemOutline outline, ReadOnlySpan<byte> key, ValueAddress address)
     {
-        var keyspace = state.OpenForRestore(database);
         if (outline is { Tree: null, Header.Fits: true })
         {
+            if (!ReferenceEquals(_stubs.File, address.File))
+                lock (gate) _stubs = (address.File, state.OpenForRestore(database).Table.Heap.Stubs.NumberOf(address.File));
             var stub = StubTable.HeaderFor(outline.Header);
             Span<byte> body = stackalloc byte[stub.ValueLength];
-            keyspace.Table.Heap.Stubs.Encode(outline.Header, address, body);
+            StubTable.Encode(outline.Header, _stubs.Number, address.Offset, body);
             if (TryAddRecord(database, stub, key, body)) return;
         }
 
@@ -113,17 +117,19 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     {
         var keyspace = state.OpenForRestore(database);
         var item = new ColdItem(key.ToArray(), keyspace.Table.Hash(key), outline, address);
-        _hasDuplicate |= keyspace.Table.FindStored(key, item.Hash) is not null;
-        if (_hasDuplicate) return item;
-        keyspace.Put(null, item);
-        keyspace.Table.Files.Move(item.Location.Address, item, Place);
-        return item;
+        lock (gate)
+        {
+            _hasDuplicate |= keyspace.Table.FindStored(key, item.Hash) is not null;
+            if (_hasDuplicate) return item;
+            keyspace.Put(null, item);
+            keyspace.Table.Files.Move(item.Location.Address, item, Place);
+            return item;
+        }
     }
 
     public string? Complete()
     {
-        Advance();
-        Advance();
+        _hasDuplicate |= !_batch.TryStore();
         return _hasDuplicate ? KeyOccursTwice : null;
     }
 
@@ -141,6 +147,16 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         return available - bytes.Length;
     }
 
+    private bool TryRestore(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt, byte[]? array)
+    {
+        lock (gate)
+        {
+            if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt, array)) return false;
+            SetPlace(database, key);
+            return true;
+        }
+    }
+
     private void SetPlace(int database, ReadOnlySpan<byte> key)
     {
         if (Place == default) return;
@@ -154,26 +170,9 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
         if (state.IsMetadataOnly || onItem is not null || !header.Fits) return false;
         var keyspace = state.OpenForRestore(database);
         if (keyspace.Number == Databases.SystemDatabase) return false;
-        _batches.Next.Add(keyspace, header, key, value, Place);
-        if (_batches.Next.IsFull) Advance();
+        _batch.Add(keyspace, header, key, value, Place);
+        if (_batch.IsFull) _hasDuplicate |= !_batch.TryStore();
         return true;
-    }
-
-    /// <summary>Links the filled batch, which is one piece of work, while the other pieces fill the next one.</summary>
-    private void Advance()
-    {
-        var (next, filled) = _batches;
-        (runPieces ?? RunInTurn)(1 + next.PieceCount, piece =>
-        {
-            if (piece > 0) next.Fill(piece - 1);
-            else _hasDuplicate |= !filled.TryLink();
-        });
-        _batches = (filled, next);
-    }
-
-    private static void RunInTurn(int count, Action<int> run)
-    {
-        for (var piece = 0; piece < count; piece++) run(piece);
     }
 
     private ItemSink? SinkFor(int database, ReadOnlySpan<byte> key) =>

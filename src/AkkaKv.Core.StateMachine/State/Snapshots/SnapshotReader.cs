@@ -42,7 +42,7 @@ internal sealed class SnapshotReader
         init => _assembler.SupportedOperations = value;
     }
 
-    /// <summary>Lets the host load items on several threads; null to do all work on the caller's.</summary>
+    /// <summary>Lets the host load data files on several threads; null to do all work on the caller's.</summary>
     internal PieceRunner? RunPieces
     {
         init => _assembler.RunPieces = value;

@@ -111,7 +111,7 @@ internal sealed class Residency : IDisposable
     public void Repair(KeyTable table, ColdItem stub, Item value)
     {
         Values.Files.MarkDamaged(stub.Address.File.Id);
-        table.Files.OnChanging(stub, stub);
+        table.Files.OnChanging(new TableChange(stub, stub));
         _state.Exchange(table, stub, stub.With(value, ItemAccess.View));
     }
 

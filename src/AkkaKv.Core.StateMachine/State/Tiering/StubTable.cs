@@ -37,17 +37,22 @@ internal sealed class StubTable
 
     /// <summary>Returns by how much a stub is smaller than its item.</summary>
     public static long SavedBy(Item item) => item.Header is { Fits: true } header
-        ? Math.Max(0, SizeClass.BytesOf(header.Class) - SizeClass.BytesOf(HeaderFor(header).Class))
+        ? SavedBy(header)
         : item.MemoryBytes - ObjectBytes - HeapSize.OfBytes(item.Key.Length);
+
+    /// <summary>Returns by how much a stub is smaller than its record.</summary>
+    public static long SavedBy(in RecordHeader header) =>
+        Math.Max(0, SizeClass.BytesOf(header.Class) - SizeClass.BytesOf(HeaderFor(header).Class));
 
     /// <summary>Returns true if a file is one of the <see cref="Files"/>.</summary>
     public bool RefersTo(ValueFile file) => _numbers.TryGetValue(file, out var number) && _counts[number] > 0;
 
     /// <summary>Writes what the stub of a record has in place of the value.</summary>
-    public void Encode(in RecordHeader header, ValueAddress address, Span<byte> body)
+    /// <param name="file">The result of <see cref="NumberOf"/>.</param>
+    public static void Encode(in RecordHeader header, int file, int offset, Span<byte> body)
     {
         var lengths = header.ValueLength | (header.OrderLength << Body.ValueLengthBits);
-        MemoryMarshal.Write(body, new Body(NumberOf(address.File), address.Offset, lengths));
+        MemoryMarshal.Write(body, new Body(file, offset, lengths));
     }
 
     /// <summary>For any thread. If the block is being reused, the result is null or wrong.</summary>
@@ -85,7 +90,8 @@ internal sealed class StubTable
             if (_counts[number] == 0 && _numbers.Remove(file)) _freeNumbers.Push(number);
     }
 
-    private int NumberOf(ValueFile file)
+    /// <summary>Returns the number by which stubs refer to a file, and assigns one if necessary.</summary>
+    public int NumberOf(ValueFile file)
     {
         if (_numbers.TryGetValue(file, out var number)) return number;
         if (!_freeNumbers.TryPop(out number))
