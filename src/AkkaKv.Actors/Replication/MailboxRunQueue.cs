@@ -20,6 +20,7 @@ internal sealed class MailboxRunQueue(EventLoop loop, ILoggingAdapter log) : Loo
     private readonly ConcurrentQueue<IRunnable> _posted = new();
     private readonly Queue<IRunnable> _next = new();
     private readonly List<OutgoingStream> _written = [];
+    private readonly Queue<Action> _afterRun = new();
     private bool _isScheduled;
 
     /// <summary>Queues a mailbox run. Thread-safe.</summary>
@@ -35,6 +36,9 @@ internal sealed class MailboxRunQueue(EventLoop loop, ILoggingAdapter log) : Loo
         _next.Enqueue(run);
         Schedule();
     }
+
+    /// <summary>Calls an action when the current mailbox run ends, before the streams are flushed. Only for the running actor.</summary>
+    public void CallAfterRun(Action action) => _afterRun.Enqueue(action);
 
     /// <summary>Marks a stream to be flushed after the current mailbox run. Must be called on the loop's thread.</summary>
     public void FlushAfterRun(OutgoingStream stream)
@@ -61,6 +65,8 @@ internal sealed class MailboxRunQueue(EventLoop loop, ILoggingAdapter log) : Loo
             }
 
             run.Run();
+            while (_afterRun.TryDequeue(out var action))
+                action();
             foreach (var stream in _written)
                 stream.Flush();
             _written.Clear();

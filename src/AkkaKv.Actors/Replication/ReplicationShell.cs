@@ -8,16 +8,19 @@ namespace AkkaKv.Actors;
 /// <summary>
 /// The base class of the replica and leader actors. Provides batching, timers, sending and fatal error handling.
 /// <para>
-/// The first message after an idle period queues a flush after the messages already in the mailbox. The flush sends the output of all of
-/// them together. Batches therefore grow with load, and a single request is not delayed.
+/// A flush follows each run of the mailbox, and sends the output of all its messages together. Batches therefore grow with load, and a
+/// single request is not delayed. The flush runs on the actor's thread, but outside its <c>Context</c>, and has no <c>Sender</c>.
 /// </para>
 /// </summary>
 internal abstract class ReplicationShell : UntypedActor
 {
     private readonly Part _part;
+    private readonly IActorContext _context = Context;
+    private readonly ReplicationThread _thread = ReplicationThread.Of(Context.System);
     private readonly ActorTimer _timer;
     private readonly ActorTimer _flushTimer;
-    private bool _flushing;
+    private readonly Action _flush;
+    private bool _isFlushRequested;
     private Instant? _tickAt;
 
     private protected ReplicationShell(ReplicaOptions options, Part part)
@@ -25,12 +28,15 @@ internal abstract class ReplicationShell : UntypedActor
         Options = options;
         _part = part;
         LogMemory = new HeapClaim(options.Replication.Heap, HeapShare.Log);
-        var thread = ReplicationThread.Of(Context.System);
-        options.View.Watch(thread);
-        Peers = thread.Peers(options);
-        _timer = thread.CreateTimer(Self, Tick.Instance);
-        _flushTimer = thread.CreateTimer(Self, Flush.Instance);
+        options.View.Watch(_thread);
+        Peers = _thread.Peers(options);
+        _timer = _thread.CreateTimer(Self, Tick.Instance);
+        _flushTimer = _thread.CreateTimer(Self, Flush.Instance);
+        _flush = FlushIfRequested;
     }
+
+    /// <summary>The actor's own reference, also during a flush.</summary>
+    private protected new IActorRef Self => _context.Self;
 
     private protected ReplicaOptions Options { get; }
 
@@ -52,7 +58,8 @@ internal abstract class ReplicationShell : UntypedActor
     private protected virtual void Fail(Exception failure)
     {
         Options.OnFatal(failure);
-        Context.Stop(Self);
+        _isFlushRequested = false;
+        _context.Stop(Self);
     }
 
     /// <summary>Supervision would only stop the actor, and leave the server running without it.</summary>
@@ -71,6 +78,7 @@ internal abstract class ReplicationShell : UntypedActor
     /// <summary>The table of shares outlives the actors.</summary>
     public sealed override void AroundPostStop()
     {
+        _isFlushRequested = false;
         LogMemory.Bytes = 0;
         base.AroundPostStop();
     }
@@ -79,12 +87,12 @@ internal abstract class ReplicationShell : UntypedActor
     protected sealed override void OnReceive(object message)
     {
         if (message is Flush)
-            _flushing = false;
+            _isFlushRequested = false;
         else if (message is Tick)
             _tickAt = null;
         try
         {
-            if (!Peers.TryRelayBroadcast(message, Sender))
+            if (!Peers.TryRelayBroadcast(message, _context.Sender))
                 Handle(message);
         }
         catch (Exception failure)
@@ -95,17 +103,14 @@ internal abstract class ReplicationShell : UntypedActor
 
     private protected void RequestFlush()
     {
-        if (_flushing)
+        if (_isFlushRequested)
             return;
 
-        _flushing = true;
-        Self.Tell(Flush.Instance, Self);
+        _isFlushRequested = true;
+        _thread.CallAfterRun(_flush);
     }
 
-    /// <summary>
-    /// Requests a flush after the thread's other work. With <see cref="RequestFlush"/>, a series of long flushes would be one mailbox run,
-    /// during which the other actor and the streams are not served.
-    /// </summary>
+    /// <summary>Requests another flush after the thread's other work, so that a series of long ones does not hold that up.</summary>
     private protected void RequestFlushAfterOthers() => _flushTimer.ScheduleAfterRun();
 
     private protected void Send(List<Outgoing> outgoing)
@@ -129,6 +134,12 @@ internal abstract class ReplicationShell : UntypedActor
         var wait = wake - Options.Clock.Now;
         _tickAt = wake;
         _timer.Schedule(wait);
+    }
+
+    private void FlushIfRequested()
+    {
+        if (_isFlushRequested)
+            OnReceive(Flush.Instance);
     }
 
     private protected sealed record Flush

@@ -49,6 +49,9 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     /// <summary>Creates a timer for an actor that runs on this thread.</summary>
     public ActorTimer CreateTimer(IActorRef actor, object message) => new(_loop, actor, message);
 
+    /// <inheritdoc cref="MailboxRunQueue.CallAfterRun"/>
+    public void CallAfterRun(Action action) => _runQueue.CallAfterRun(action);
+
     /// <summary>Stops the thread and closes the streams, which frees their ports.</summary>
     public void Dispose() => _loop.Stop(StopTimeout);
 

@@ -171,7 +171,7 @@ internal sealed class LogReplicator(
         if (progress.MessagesInFlight == 0) progress.LastProgressAt = now;
         if (progress.Mode == ProgressMode.Probe) progress.Probing = message.Previous.Index;
         if (!message.Entries.IsEmpty)
-            progress.OnSent(message.Entries[^1].Index, message.Entries.Sum(static entry => entry.EncodedLength));
+            progress.OnSent(message.Entries[^1].Index, LengthOf(message.Entries.AsSpan()));
 
         progress.SentCommit = LogIndex.Max(progress.SentCommit, message.Commit);
         ready.ToReplica(progress.Id, message);
@@ -214,5 +214,12 @@ internal sealed class LogReplicator(
         }
 
         return source.Id;
+    }
+
+    private static int LengthOf(ReadOnlySpan<Entry> entries)
+    {
+        var bytes = 0;
+        foreach (var entry in entries) bytes += entry.EncodedLength;
+        return bytes;
     }
 }

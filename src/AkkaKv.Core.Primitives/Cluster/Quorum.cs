@@ -21,13 +21,16 @@ internal readonly record struct Quorum(ReplicaSet Old, ReplicaSet New)
 
     private static long Reached(ReplicaSet voters, ReadOnlySpan<long> byOrdinal)
     {
-        Span<long> ascending = stackalloc long[voters.Count];
-        var count = 0;
-        foreach (var voter in voters) ascending[count++] = byOrdinal[voter.Ordinal];
-        ascending.Sort();
+        // The voters are few, and sorting would allocate in the native build.
+        var reached = long.MinValue;
+        foreach (var voter in voters)
+        {
+            var (value, count) = (byOrdinal[voter.Ordinal], 0);
+            foreach (var other in voters) count += byOrdinal[other.Ordinal] >= value ? 1 : 0;
+            if (count >= Size(voters.Count)) reached = Math.Max(reached, value);
+        }
 
-        // Exactly a majority of the sorted values is at this position or above it.
-        return ascending[count - Size(count)];
+        return reached;
     }
 }
 

@@ -500,15 +500,16 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         if (isWritten) return true;
 
         // The next batch may be shorter, and recovery must not find the rest of this one behind it.
-        var bytes = _builder.BatchBytes;
+        OweZeros(_builder.BatchBytes);
         _builder.Release();
-        _owed.Enqueue(() =>
-        {
-            Current.File.WriteZeros(_offset, bytes);
-            Current.File.Sync();
-        });
         return false;
     }
+
+    private void OweZeros(int bytes) => _owed.Enqueue(() =>
+    {
+        Current.File.WriteZeros(_offset, bytes);
+        Current.File.Sync();
+    });
 
     /// <summary>Makes the built batch durable. A failure changes nothing in memory, so the call can be repeated.</summary>
     private void WriteAndSync(LogSegment segment, LogTail at)

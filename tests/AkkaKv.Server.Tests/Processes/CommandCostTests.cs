@@ -20,41 +20,63 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
     /// <summary>A GET allocates nothing, and the smallest object has 24 bytes. A pipeline takes the system calls of one command.</summary>
     private static readonly Budget[] Budgets =
     [
-        new("SET", Depth: 1, Pipelines: 300, Bytes: 2000, SystemCalls: 14.9),
-        new("SET", Depth: 16, Pipelines: 100, Bytes: 480, SystemCalls: 14.9 / 16),
+        new("SET", Depth: 1, Pipelines: 300, Bytes: 1600, SystemCalls: 14.9),
+        new("SET", Depth: 16, Pipelines: 100, Bytes: 280, SystemCalls: 14.9 / 16),
         new("GET", Depth: 1, Pipelines: 3000, Bytes: 12, SystemCalls: 3.5),
         new("GET", Depth: 16, Pipelines: 1000, Bytes: 4, SystemCalls: 3.5 / 16),
     ];
 
-    [Fact]
-    public async Task Commands_allocate_no_more_than_their_budget()
+    /// <summary>What a lone write at one of three servers costs all of them: the fixed cost of an entry.</summary>
+    private static readonly Budget[] ClusterBudgets = [new("SET", Depth: 1, Pipelines: 200, Bytes: 5000, SystemCalls: 54)];
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Commands_allocate_no_more_than_their_budget(int count)
     {
-        var server = await StartServerAsync();
+        var servers = await StartAsync(count, isTraced: false);
         using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
 
-        await AssertCostsAsync(server, static budget => budget.Bytes, async () =>
+        await AssertCostsAsync(servers, static budget => budget.Bytes, async () => (await Task.WhenAll(servers.Select(ReadAsync))).Sum());
+
+        async Task<double> ReadAsync(ServerUnderTest server)
         {
             var metrics = (await http.GetStringAsync(server.UriOf("metrics"))).Split('\n');
             var line = metrics.Single(static line => line.StartsWith("dotnet_gc_allocated_bytes_total ", StringComparison.Ordinal));
             return double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
-        });
+        }
     }
 
     [SkippableFact]
-    public async Task Commands_make_no_more_system_calls_than_their_budget()
+    public Task Commands_make_no_more_system_calls_than_their_budget() => AssertSystemCallsAsync(1);
+
+    [HeavyFact]
+    public Task Replicated_write_makes_no_more_system_calls_than_its_budget() => AssertSystemCallsAsync(3);
+
+    private async Task AssertSystemCallsAsync(int count)
     {
         Strace.Require();
-        var server = NewCluster(1)[1];
+        var servers = await StartAsync(count, isTraced: true);
+        var threads = servers.SelectMany(static server => ThreadsOfCommands(server.Process.Id)).ToList();
+        Assert.True(threads.Count >= count * CommandThreads.Length, "A thread has been renamed.");
 
-        // The tracer runs as a grandchild, and writes a line for each call into a file for each thread.
-        server.Launcher = ["strace", "-D", "-ff", "-qq", "-e", "raw=all", "-o", Folder.At("trace")];
-        server.Start();
-        await server.WaitUntilReadyAsync();
-        var threads = ThreadsOfCommands(server.Process.Id);
-        Assert.True(threads.Count >= CommandThreads.Length, "A thread has been renamed.");
-
-        await AssertCostsAsync(server, static budget => budget.SystemCalls, () => Task.FromResult<double>(
+        await AssertCostsAsync(servers, static budget => budget.SystemCalls, () => Task.FromResult<double>(
             threads.Sum(thread => File.ReadAllBytes(Folder.At($"trace.{thread}")).AsSpan().Count((byte)'\n'))));
+    }
+
+    private async Task<List<ServerUnderTest>> StartAsync(int count, bool isTraced)
+    {
+        var servers = NewCluster(count).Servers.ToList();
+        foreach (var server in servers)
+        {
+            // The tracer runs as a grandchild, and writes a line for each call into a file for each thread.
+            if (isTraced)
+                server.Launcher = ["strace", "-D", "-ff", "-qq", "-e", "raw=all", "-o", Folder.At("trace")];
+            server.Start();
+        }
+
+        await Task.WhenAll(servers.Select(static server => server.WaitUntilReadyAsync()));
+        return servers;
     }
 
     private static List<string> ThreadsOfCommands(int process) =>
@@ -73,12 +95,12 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
         }
     }
 
-    /// <param name="readTotal">Returns the server's total so far.</param>
-    private async Task AssertCostsAsync(ServerUnderTest server, Func<Budget, double> limitOf, Func<Task<double>> readTotal)
+    /// <param name="readTotal">Returns the total of all servers so far.</param>
+    private async Task AssertCostsAsync(List<ServerUnderTest> servers, Func<Budget, double> limitOf, Func<Task<double>> readTotal)
     {
-        using var client = server.Connect();
+        using var client = servers[^1].Connect();
         await readTotal(); // The first request for a page costs more than the others.
-        foreach (var budget in Budgets)
+        foreach (var budget in servers.Count > 1 ? ClusterBudgets : Budgets)
         {
             var cost = double.MaxValue;
             for (var round = 0; round < RoundsMax && cost > limitOf(budget); round++)

@@ -63,6 +63,8 @@ internal sealed class LowPriorityQueue
         _hasPaused = true;
     }
 
+    public List<PendingRequest> RemoveExpired(Instant now) => RemoveWhere(request => request.Deadline <= now);
+
     /// <summary>Removes and returns the queued requests that match.</summary>
     public List<PendingRequest> RemoveWhere(Predicate<PendingRequest> match)
     {

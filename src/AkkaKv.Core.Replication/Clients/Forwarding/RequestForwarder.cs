@@ -297,7 +297,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, StoreRules 
         }
 
         if (_lowPriority.NextDeadline > now) return;
-        foreach (var waiting in _lowPriority.RemoveWhere(waiting => waiting.Deadline <= now))
+        foreach (var waiting in _lowPriority.RemoveExpired(now))
         {
             Refuse(waiting, StatusOf(waiting, majorityReachable));
         }
