@@ -128,6 +128,7 @@ internal sealed class ServerRunner
         store.Open();
         using var idleTrimmer = new IdleMemoryTrimmer(store);
         using var shrinkTrimmer = new ShrinkTrimmer(store);
+        using var hugePages = HugePages.Start(() => store.View.State.ResidentBytes);
         await using var http = await HttpEndpoints.StartAsync(store, _events, _loggers).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var found = joining?.WaitForRosterAsync(store, ended.Token) ?? Task.Delay(Timeout.Infinite, ended.Token);
