@@ -86,6 +86,23 @@ jobs:
           path: artifacts/release
       - run: chmod +x artifacts/release/akkakv && .ci/upgrade --to artifacts/release
 
+  cost:
+    needs: executable
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The last release is built from the history.
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/download-artifact@v4
+        with:
+          name: linux-x64
+          path: artifacts/release
+      - run: chmod +x artifacts/release/akkakv && .ci/cost artifacts/release
+
   differential:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -150,7 +167,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD" && .ci/wine
 
   downloads:
-    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
+    needs: [ci, long, native, upgrade, cost, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -172,7 +189,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
 
   packages:
-    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
+    needs: [ci, long, native, upgrade, cost, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -186,7 +203,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: [ci, long, native, upgrade, differential, s3, machines, wine]
+    needs: [ci, long, native, upgrade, cost, differential, s3, machines, wine]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

@@ -8,13 +8,16 @@ namespace AkkaKv.Benchmarks.Churn;
 internal static class ChurnCommand
 {
     public const string Help = """
-        churn [--only sessions,hashes,cache] [--stores akkakv,redis,valkey,garnet] [--against DIRECTORY] [--keys 1000000]
-              [--seconds 20] [--times 1] [--cache-mib 200] [--port 21000]
+        churn [--only sessions,hashes,cache] [--stores akkakv,redis,valkey,garnet] [--against DIRECTORY [--gate]]
+              [--keys 1000000] [--seconds 20] [--times 1] [--cache-mib 200] [--port 21000]
           Loads one new server with keys of varying length, overwrites them at random for --seconds, then kills and restarts it and
           verifies its data. Prints memory, CPU, disk use, the longest waits of other clients, and the restart time.
           Measures redis-server, valkey-server and garnet-server too, if they are on the PATH; --stores selects and requires stores.
           --against also measures the server build in DIRECTORY. --times repeats the runs by turns, and prints the medians.
+          --gate fails if the replication thread needs over 5% more CPU time per write than in that build.
         """;
+
+    private const double ReplicationRatioMax = 1.05;
 
     private static readonly Peer[] Peers = [Peer.Redis, Peer.Valkey, Peer.Garnet];
 
@@ -27,7 +30,10 @@ internal static class ChurnCommand
         var cacheMebibytes = flags.Count("--cache-mib", 200);
         var cacheBytes = cacheMebibytes * 1024L * 1024;
         var stores = SelectStores(flags, keys, cacheBytes);
+        var (isGate, exitCode) = (flags.Has("--gate"), 0);
         flags.RejectUnknown();
+        if (isGate && stores.Count(static store => store.Name is ChurnReport.ThisBuildName or ChurnReport.OtherBuildName) < 2)
+            throw new ArgumentException("--gate requires --against, and akkakv among --stores.");
 
         foreach (var workload in workloads)
         {
@@ -41,7 +47,15 @@ internal static class ChurnCommand
                 output.Record("churn.jsonl", results[^1]);
             }
 
-            output.Show($"churn-{workload.Name}", new ChurnReport(workload, keys, results).Details());
+            var report = new ChurnReport(workload, keys, results);
+            output.Show($"churn-{workload.Name}", report.Details());
+            if (isGate && report.ReplicationRatio is not <= ReplicationRatioMax)
+            {
+                await Console.Error.WriteLineAsync(FormattableString.Invariant(
+                    $"FAILED: {workload.Name} take {report.ReplicationRatio:F2} times the replication thread's CPU time."));
+                exitCode = 1;
+            }
+
             if (workload == ChurnWorkload.Sessions)
             {
                 // The README compares the stores that fsync every write.
@@ -52,7 +66,7 @@ internal static class ChurnCommand
 
         output.Show("churn-method", $"Overwrites last {duration} s, and the cache is limited to {cacheMebibytes} MiB. "
             + Table.DescribeRuns(times));
-        return 0;
+        return exitCode;
     }
 
     private static List<(string Name, Starter Start)> SelectStores(Flags flags, int keys, long cacheBytes)

@@ -12,6 +12,7 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
     private static readonly Row Peak = new("Peak resident memory (MB)", static run => run.PeakBytes / 1e6);
     private static readonly Row Fork = new("Added by a forked child (MB)", static run => run.ForkBytes / 1e6);
     private static readonly Row Cpu = new("CPU per write (µs)", static run => run.MicrosecondsPerWrite);
+    private static readonly Row Replication = new("Of which replication thread (µs)", static run => run.ReplicationMicrosecondsPerWrite);
     private static readonly Row ForkCpu = new("Added by forked children (µs)", static run => run.ForkMicrosecondsPerWrite);
     private static readonly Row Restart = new("Restart after `kill -9` (s)", static run => run.RestartSeconds);
 
@@ -26,6 +27,7 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
         new("Keys loaded per second", static run => run.LoadPerSecond),
         new("Overwrites per second", static run => run.WritesPerSecond),
         Cpu,
+        Replication,
         ForkCpu,
         new("Garbage collection (% of CPU)", static run => run.CollectorPercent),
         new("Bytes written to disk per byte", static run => run.WriteAmplification),
@@ -38,6 +40,9 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
     ];
 
     private readonly ILookup<string, ChurnResult> _runs = results.ToLookup(static result => result.Store);
+
+    /// <summary>The replication thread's CPU time per write, relative to the other build; null unless both were measured.</summary>
+    public double? ReplicationRatio => Ratio(Replication, OtherBuildName);
 
     /// <summary>Renders every figure, and its ratio to Redis and to the other build where those were measured.</summary>
     public string Details() => Render(

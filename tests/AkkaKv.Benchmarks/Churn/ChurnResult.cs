@@ -28,6 +28,9 @@ internal sealed record ChurnResult
 
     public required double MicrosecondsPerWrite { get; init; }
 
+    /// <summary>The part of the thread that limits the rate of writes on many cores; null for another store.</summary>
+    public required double? ReplicationMicrosecondsPerWrite { get; init; }
+
     /// <summary>The CPU time that forked children used during the phase; null for a store that does not fork.</summary>
     public required double? ForkMicrosecondsPerWrite { get; init; }
 

@@ -84,6 +84,7 @@ internal sealed class ChurnTrial(
             LoadPerSecond = load.PerSecond,
             WritesPerSecond = overwrites.PerSecond,
             MicrosecondsPerWrite = CpuSample.MicrosecondsPerOperation(after.Cpu - before.Cpu, writes),
+            ReplicationMicrosecondsPerWrite = (after.ReplicationCpu - before.ReplicationCpu)?.TotalMicroseconds / writes,
             ForkMicrosecondsPerWrite = Forks ? CpuSample.MicrosecondsPerOperation(after.ChildCpu - before.ChildCpu, writes) : null,
             CollectorPercent = 100 * ((after.CollectorCpu - before.CollectorCpu) / (after.Cpu - before.Cpu)),
             WriteAmplification = (double)(after.WrittenBytes - before.WrittenBytes) / writes / workload.PayloadBytes,

@@ -4,6 +4,7 @@ using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
+using HdrHistogram;
 
 namespace AkkaKv.Benchmarks.Commands;
 
@@ -12,10 +13,11 @@ internal static class LatencyCommand
 {
     public const string Help = """
         latency [--seconds 600] [--warmup 15] [--puts PERCENT] [--connections 64] [--rate N] [--settings LINE ...] [--no-kill]
-                [--port 21000]
+                [--peers] [--port 21000]
           Finds the peak throughput of three servers, then runs an open loop at half that rate against two of them. Reports every stall
-          over 50 ms together with nearby snapshots, new log segments and slow fsyncs of a probe file. The third server is killed at 40%
-          of the run and restarted at 50%; stalls around these events are counted separately.
+          over 50 ms together with nearby snapshots, new log segments and slow fsyncs of a probe file. In a second run of half the
+          length, the third server is killed at 40% and restarted at 50%.
+          --peers then measures Redis and etcd, if they are on the PATH, each at half of its own peak, and without a kill.
           --rate sets a fixed rate in operations per second, which is necessary to compare builds.
           --settings adds lines to the server configuration, for example "snapshot-after = 8MiB" for frequent snapshots.
         """;
@@ -25,6 +27,9 @@ internal static class LatencyCommand
     /// requests in the load generator, and the result measures the number of connections instead of the servers.
     /// </summary>
     public const int DepthMax = 64;
+
+    /// <summary>A store that cannot pipeline gets this many times the connections instead.</summary>
+    private const int ConnectionsForDepth = 8;
 
     private static readonly TimeSpan FaultWindow = TimeSpan.FromSeconds(1);
 
@@ -61,40 +66,78 @@ internal static class LatencyCommand
         };
         var rate = flags.Number("--rate", 0);
         var settings = string.Join("\n  ", flags.Texts("--settings"));
+        var peers = flags.Has("--peers") ? FindPeers(port + 200).ToList() : [];
         flags.RejectUnknown();
 
-        await using var cluster = await LocalCluster.StartAsync(port, settings).ConfigureAwait(false);
-        var victim = await cluster.FindFollowerAsync().ConfigureAwait(false);
-        options = options with { Servers = cluster.Servers.RemoveAt(victim) };
-        var data = new Dataset(Workload.Keys, Workload.SmallValueBytes);
-        await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
-        var peak = await LoadRun.RunAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
-        options = options with
+        Run? killed = null;
+        List<Run> runs = [];
+        await using (var cluster = await LocalCluster.StartAsync(port, settings).ConfigureAwait(false))
         {
-            Depth = DepthMax,
-            Rate = rate > 0 ? rate : Math.Max(1, (int)(peak.PerSecond / 2)),
-            WarmUp = TimeSpan.FromSeconds(2),
-            Duration = TimeSpan.FromSeconds(seconds),
-        };
-        await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"Peak: {peak.PerSecond:N0} ops/s. Running at {options.Rate:N0} ops/s for {seconds} s."))
-            .ConfigureAwait(false);
+            var victim = await cluster.FindFollowerAsync().ConfigureAwait(false);
+            var store = await PrepareAsync(cluster, options with { Servers = cluster.Servers.RemoveAt(victim) }, rate, seconds);
+            runs.Add(await MeasureClusterAsync(cluster, store, victim: null).ConfigureAwait(false));
+            var shorter = store with { OpenLoop = store.OpenLoop with { Duration = store.OpenLoop.Duration / 2 } };
+            if (injectFault)
+                killed = await MeasureClusterAsync(cluster, shorter, victim).ConfigureAwait(false);
+        }
 
+        foreach (var start in peers)
+        {
+            await using var peer = await start().ConfigureAwait(false);
+            var store = await PrepareAsync(peer, options with { Servers = peer.Servers }, rate, seconds).ConfigureAwait(false);
+            runs.Add(new Run(store, await store.RunAsync().ConfigureAwait(false), Fault.None));
+        }
+
+        output.Show("latency", Summary(runs) + (killed is null ? "" : FaultSummary(killed)));
+        return runs.Append(killed).Any(static run => run?.Result.Problems.Count > 0) ? 1 : 0;
+    }
+
+    private static IEnumerable<Func<Task<Target>>> FindPeers(int port)
+    {
+        if (Peer.Etcd.Find() is { } etcd)
+            yield return async () => await EtcdTarget.StartAsync(etcd, port).ConfigureAwait(false);
+        if (Peer.Redis.Find() is { } redis)
+            yield return async () => await RedisTarget.StartAsync(redis, port + 20, RedisMode.Replicated).ConfigureAwait(false);
+    }
+
+    /// <param name="victim">The server to kill and restart; null for none.</param>
+    private static async Task<Run> MeasureClusterAsync(LocalCluster cluster, FilledStore store, int? victim)
+    {
         var before = await MetricsAsync(cluster).ConfigureAwait(false);
         await using var monitor = new ClusterMonitor(cluster);
         using var probe = new DiskProbe(cluster.Root, took =>
         {
-            if (took > options.StallThreshold / 2)
+            if (took > store.OpenLoop.StallThreshold / 2)
                 monitor.Record($"the disk probe finished an fsync that took {(int)took.TotalMilliseconds} ms");
         });
-        var fault = injectFault ? KillAndRestartAsync(cluster, victim, options, monitor) : Task.FromResult(Fault.None);
-        var result = await LoadRun.RunAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
-        var summary = Summary(result, peak, monitor, await fault.ConfigureAwait(false));
-        var servers = ServerTable(before, await MetricsAsync(cluster).ConfigureAwait(false), victim, injectFault);
-        output.Show("latency", summary);
+        var fault = victim is { } server ? KillAndRestartAsync(cluster, server, store.OpenLoop, monitor) : Task.FromResult(Fault.None);
+        var result = await store.RunAsync().ConfigureAwait(false);
+        var run = new Run(store, result, await fault.ConfigureAwait(false)) { Snapshots = monitor.Snapshots };
+        var servers = ServerTable(before, await MetricsAsync(cluster).ConfigureAwait(false), victim);
         Console.WriteLine($"{Timeline(result, monitor)}\n{servers}");
         Console.WriteLine(result.ToJson("latency"));
-        return result.Problems.Count == 0 ? 0 : 1;
+        return run;
+    }
+
+    /// <summary>Fills a store, and finds its peak rate.</summary>
+    private static async Task<FilledStore> PrepareAsync(Target target, LoadOptions options, int rate, int seconds)
+    {
+        var data = new Dataset(Workload.Keys, Workload.SmallValueBytes);
+        await LoadCommand.FillAsync(options, data, () => target.BulkWire(data, commands: null)!, target.CanPipeline).ConfigureAwait(false);
+        await target.DrainAsync().ConfigureAwait(false);
+        var peak = (await LoadRun.RunAsync(options, data, () => target.Wire(data)).ConfigureAwait(false)).PerSecond;
+        var openLoop = options with
+        {
+            Depth = target.CanPipeline ? DepthMax : 1,
+            Connections = options.Connections * (target.CanPipeline ? 1 : ConnectionsForDepth),
+            Rate = rate > 0 ? rate : Math.Max(1, (int)(peak / 2)),
+            WarmUp = TimeSpan.FromSeconds(2),
+            Duration = TimeSpan.FromSeconds(seconds),
+        };
+        await Console.Error.WriteLineAsync(string.Create(
+            CultureInfo.InvariantCulture, $"{target.Name}: peak {peak:N0} ops/s. Running at {openLoop.Rate:N0} ops/s for {seconds} s."))
+            .ConfigureAwait(false);
+        return new FilledStore(target, data, peak, openLoop);
     }
 
     private static async Task<Fault> KillAndRestartAsync(LocalCluster cluster, int victim, LoadOptions options, ClusterMonitor monitor)
@@ -108,38 +151,54 @@ internal static class LatencyCommand
         return new Fault(killed, started, monitor.Record($"server {victim + 1} caught up"));
     }
 
-    private static string Summary(LoadResult result, LoadResult peak, ClusterMonitor monitor, Fault fault)
+    /// <param name="runs">The run of AkkaKv, and then those of the other stores.</param>
+    private static string Summary(List<Run> runs)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
-        var (rate, options) = (result.Options.Rate, result.Options);
+        var (own, options) = (runs[0], runs[0].Result.Options);
         text.WriteLine(
-            $"{rate:N0} ops/s for {options.Duration.TotalSeconds:N0} s (peak {peak.PerSecond:N0}; {options.PutPercent}% PUT, "
-            + $"{options.Connections} connections to two servers), during which the servers wrote {monitor.Snapshots} snapshots.\n");
-        text.WriteLine("| Latency (ms) | p50 | p99 | p99.9 | Max |\n|---|--:|--:|--:|--:|");
-        foreach (var (name, histogram) in new[] { ("PUT", result.Puts), ("GET", result.Gets) })
-        {
-            var cells = Percentiles.Select(each => FormattableString.Invariant($"{LoadResult.Milliseconds(histogram, each):F2}"));
-            text.WriteLine($"| {name} | {string.Join(" | ", cells)} |");
-        }
+            $"{options.Duration.TotalSeconds:N0} s with {options.PutPercent}% PUT and {options.Connections} connections, during which "
+            + $"AkkaKv's servers wrote {own.Snapshots} snapshots.\n");
+        List<(string Label, Func<Run, double> Value)> rows =
+        [
+            ("Peak (ops/s)", static run => run.Store.Peak),
+            ("Measured at (ops/s)", static run => run.Result.Options.Rate),
+            .. Percentiles.Select(static each => Latency("PUT", each, static result => result.Puts)),
+            .. Percentiles.Select(static each => Latency("GET", each, static result => result.Gets)),
+        ];
+        var stallsLabel = $"Stalls over {options.StallThreshold.TotalMilliseconds:N0} ms";
+        text.WriteLine(Table.Render(
+            ["", .. runs.Select(static run => run.Store.Target.Name)],
+            rows.Select(row => runs.Select(run => Table.Number(row.Value(run))).Prepend(row.Label))
+                .Append(runs.Select(static run => $"{run.Result.Stalls.Count}").Prepend(stallsLabel))).TrimEnd());
+        runs.ForEach(run => WriteProblems(text, run));
+        return text.ToString();
+    }
 
-        text.WriteLine();
-        foreach (var (problem, count) in result.Problems)
-            text.WriteLine($"**{count:N0} errors:** {problem}\n");
+    private static void WriteProblems(StringWriter text, Run run)
+    {
+        foreach (var (problem, count) in run.Result.Problems)
+            text.WriteLine($"\n**{run.Store.Target.Name}, {count:N0} errors:** {problem}");
+    }
 
-        var groups = result.Stalls.ToLookup(fault.PhaseOf);
-        text.WriteLine($"| Stalls over {options.StallThreshold.TotalMilliseconds:N0} ms | Count | Requests delayed | Max (ms) |");
-        text.WriteLine("|---|--:|--:|--:|");
+    private static string FaultSummary(Run run)
+    {
+        var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
+        WriteProblems(text, run);
+        text.WriteLine("\n| Stalls of AkkaKv in the run with a kill | Count | Requests delayed | Max (ms) |\n|---|--:|--:|--:|");
         foreach (var (phase, name) in Phases)
         {
-            if (phase != Phase.Steady && fault == Fault.None)
-                continue;
-            var stalls = groups[phase].ToList();
+            var stalls = run.StallsIn(phase);
             var slowest = stalls.Select(stall => stall.Slowest.TotalMilliseconds).DefaultIfEmpty().Max();
             text.WriteLine($"| {name} | {stalls.Count} | {stalls.Sum(stall => stall.Requests):N0} | {slowest:F0} |");
         }
 
         return text.ToString();
     }
+
+    private static (string, Func<Run, double>) Latency(string command, double percentile, Func<LoadResult, LongHistogram> histogram) => (
+        percentile < 100 ? FormattableString.Invariant($"{command} p{percentile} (ms)") : $"{command} max (ms)",
+        run => LoadResult.Milliseconds(histogram(run.Result), percentile));
 
     private static string Timeline(LoadResult result, ClusterMonitor monitor)
     {
@@ -157,14 +216,14 @@ internal static class LatencyCommand
         CultureInfo.InvariantCulture,
         $"**stall** until {stall.To.TotalSeconds:F3} s: {stall.Requests:N0} requests, max {stall.Slowest.TotalMilliseconds:F0} ms");
 
-    private static string ServerTable(Dictionary<string, double>[] before, Dictionary<string, double>[] after, int victim, bool injectFault)
+    private static string ServerTable(Dictionary<string, double>[] before, Dictionary<string, double>[] after, int? victim)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
         text.WriteLine("| Server | GC pauses (ms) | Slow fsyncs | CPU (s) |\n|---|--:|--:|--:|");
         for (var i = 0; i < after.Length; i++)
         {
             // The counters of a restarted server begin at zero.
-            var wasKilled = injectFault && i == victim;
+            var wasKilled = i == victim;
             double Delta(string name) => after[i].GetValueOrDefault(name) - (wasKilled ? 0 : before[i].GetValueOrDefault(name));
             text.WriteLine(
                 $"| {i + 1}{(wasKilled ? " (since restart)" : "")} | {1000 * Delta("dotnet_gc_pause_seconds_total"):F0} "
@@ -176,6 +235,18 @@ internal static class LatencyCommand
 
     private static Task<Dictionary<string, double>[]> MetricsAsync(LocalCluster cluster) =>
         Task.WhenAll(Enumerable.Range(0, cluster.Servers.Length).Select(cluster.MetricsAsync));
+
+    private sealed record FilledStore(Target Target, Dataset Data, double Peak, LoadOptions OpenLoop)
+    {
+        public Task<LoadResult> RunAsync() => LoadRun.RunAsync(OpenLoop, Data, () => Target.Wire(Data));
+    }
+
+    private sealed record Run(FilledStore Store, LoadResult Result, Fault Fault)
+    {
+        public int Snapshots { get; init; }
+
+        public List<LoadStall> StallsIn(Phase phase) => [.. Result.Stalls.Where(stall => Fault.PhaseOf(stall) == phase)];
+    }
 
     /// <summary>The times at which the third server was killed, was restarted and had caught up.</summary>
     private sealed record Fault(TimeSpan Killed, TimeSpan Started, TimeSpan CaughtUp)

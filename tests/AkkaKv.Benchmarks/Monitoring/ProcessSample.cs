@@ -9,11 +9,12 @@ namespace AkkaKv.Benchmarks.Monitoring;
 /// <param name="ChildCpu">The CPU time of its children, running or ended.</param>
 /// <param name="ChildBytes">The memory that its running children do not share with it.</param>
 /// <param name="CollectorCpu">The CPU time of the threads of .NET's server garbage collector; null if there are none.</param>
+/// <param name="ReplicationCpu">The CPU time of AkkaKv's replication thread; null for another program.</param>
 /// <param name="WrittenBytes">The bytes that the process and its children have caused to be written to disk.</param>
 /// <param name="ReadBytes">The bytes that the process has read from disk, and not from the page cache.</param>
 internal sealed record ProcessSample(
-    long ResidentBytes, long PeakResidentBytes, TimeSpan Cpu, TimeSpan ChildCpu, long ChildBytes, TimeSpan? CollectorCpu, long WrittenBytes,
-    long ReadBytes)
+    long ResidentBytes, long PeakResidentBytes, TimeSpan Cpu, TimeSpan ChildCpu, long ChildBytes, TimeSpan? CollectorCpu,
+    TimeSpan? ReplicationCpu, long WrittenBytes, long ReadBytes)
 {
     /// <summary>The field <c>ppid</c> of a <c>stat</c> file. Fields count from 1, as in proc(5).</summary>
     private const int ParentField = 4;
@@ -65,27 +66,28 @@ internal sealed record ProcessSample(
     {
         var (stat, status) = (File.ReadAllText($"{directory}/stat"), File.ReadAllLines($"{directory}/status"));
         var io = File.ReadAllLines($"{directory}/io");
+        var threads = Directory.GetDirectories($"{directory}/task").Select(StatOf).ToList();
         return new ProcessSample(
             1024 * Number(status, "VmRSS:"),
             1024 * Number(status, "VmHWM:"),
             Time(stat, OwnTimeField),
             Time(stat, ChildTimeField),
             ChildBytes: 0,
-            CollectorTime(directory),
+            CollectorTime(threads),
+            TimeOf(threads, "replication"),
             Number(io, "write_bytes:"),
             Number(io, "read_bytes:"));
     }
 
     /// <summary>The workstation collector has no such figure: it runs on the threads that allocate.</summary>
-    private static TimeSpan? CollectorTime(string directory)
-    {
-        var threads = Directory.GetDirectories($"{directory}/task").Select(StatOf).ToList();
-        var foreground = threads.FindAll(static stat => stat.Contains("(.NET Server GC)", StringComparison.Ordinal));
-        var background = threads.FindAll(static stat => stat.Contains("(.NET BGC)", StringComparison.Ordinal));
-        return foreground.Count == 0
-            ? null
-            : foreground.Concat(background).Aggregate(TimeSpan.Zero, static (sum, stat) => sum + Time(stat, OwnTimeField));
-    }
+    private static TimeSpan? CollectorTime(List<string> threads) =>
+        TimeOf(threads, ".NET Server GC") + (TimeOf(threads, ".NET BGC") ?? TimeSpan.Zero);
+
+    /// <summary>Returns null if no thread has the name.</summary>
+    private static TimeSpan? TimeOf(List<string> threads, string name) =>
+        threads.FindAll(stat => stat.Contains($"({name})", StringComparison.Ordinal)) is { Count: > 0 } named
+            ? named.Aggregate(TimeSpan.Zero, static (sum, stat) => sum + Time(stat, OwnTimeField))
+            : null;
 
     private static string StatOf(string directory)
     {
