@@ -57,7 +57,7 @@ internal sealed record CheckpointMutant(string Name, string Violation)
         new("a captured key is read after its write", "an item has an invalid version")
         {
             BeforeEntry = static state => () => HandOverNewVersions(state.TableOf(0)!),
-            FirstSeed = 6,
+            FirstSeed = 8,
         },
         new("a manifest precedes the sync of a data file", "damaged data in .*/data-") { Disk = static disk => new UnsyncedDataDisk(disk) },
         new("a manifest precedes the name of a data file", MissingFile) { Disk = static disk => new UnsyncedNameDisk(disk) },

@@ -12,7 +12,11 @@ internal static class TieringMutants
     public static IReadOnlyList<CheckpointMutant> All { get; } =
     [
         new("a value is dropped before its file is durable", FileIsGone) { BeforeResidencyStep = DropUnfinished },
-        new("a file is released under a stub", FileIsGone) { BeforeResidencyStep = static state => state.Residency!.Dispose() },
+        new("a file is released under a stub", FileIsGone)
+        {
+            BeforeResidencyStep = static state => state.Residency!.Dispose(),
+            FirstSeed = 5,
+        },
         new("a file is released under a view", FileIsGone)
         {
             AfterViewOpened = static state => ViewsOf(state.TableOf(0)!).ForEach(static view => FilesOf(view)?.Dispose()),
@@ -35,7 +39,7 @@ internal static class TieringMutants
             {
                 if (state.Residency is { HasTiering: false, IsPreloading: true } residency) residency.Dispose();
             },
-            FirstSeed = 2,
+            FirstSeed = 11,
         },
         new("a later manifest forgets the file of an external value", "has its value in a file that is not available")
         {
