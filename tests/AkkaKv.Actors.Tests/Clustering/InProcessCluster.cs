@@ -93,6 +93,9 @@ internal sealed class InProcessCluster : IAsyncDisposable
         /// <summary>The default outlasts the pauses of a loaded machine. A failover and a replaced disk wait this long.</summary>
         public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(10);
 
+        /// <summary>Akka.NET settings beside the shipped ones.</summary>
+        public string Hocon { get; set; } = "";
+
         public TimeSpan TransferTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
         public ReplicaId Id => id;
@@ -227,6 +230,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 akka.cluster.seed-nodes = [{{seeds}}]
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 2m
                 {{ClusterTimings.Hocon}}
+                {{Hocon}}
                 """)
                 .WithFallback(ShippedConfig);
         }

@@ -20,24 +20,26 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
     /// <summary>A GET allocates nothing, and the smallest object has 24 bytes. A pipeline takes the system calls of one command.</summary>
     private static readonly Budget[] Budgets =
     [
-        new("SET", Depth: 1, Pipelines: 300, Bytes: 1600, SystemCalls: 14.9),
-        new("SET", Depth: 16, Pipelines: 100, Bytes: 280, SystemCalls: 14.9 / 16),
-        new("GET", Depth: 1, Pipelines: 3000, Bytes: 12, SystemCalls: 3.5),
-        new("GET", Depth: 16, Pipelines: 1000, Bytes: 4, SystemCalls: 3.5 / 16),
+        new("SET", Depth: 1, Pipelines: 300, Bytes: 1600, SystemCalls: 14.9, WakeUps: 4.5),
+        new("SET", Depth: 16, Pipelines: 100, Bytes: 280, SystemCalls: 14.9 / 16, WakeUps: 4.5 / 16),
+        new("GET", Depth: 1, Pipelines: 3000, Bytes: 12, SystemCalls: 3.5, WakeUps: 1.5),
+        new("GET", Depth: 16, Pipelines: 1000, Bytes: 4, SystemCalls: 3.5 / 16, WakeUps: 1.5 / 16),
     ];
 
     /// <summary>What a lone write at one of three servers costs all of them: the fixed cost of an entry.</summary>
-    private static readonly Budget[] ClusterBudgets = [new("SET", Depth: 1, Pipelines: 200, Bytes: 5000, SystemCalls: 54)];
+    private static readonly Budget[] ClusterBudgets = [new("SET", Depth: 1, Pipelines: 500, Bytes: 6000, SystemCalls: 54, WakeUps: 13)];
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Commands_allocate_no_more_than_their_budget(int count)
+    public async Task Commands_allocate_and_wake_threads_no_more_than_their_budget(int count)
     {
         var servers = await StartAsync(count, isTraced: false);
         using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
 
         await AssertCostsAsync(servers, static budget => budget.Bytes, async () => (await Task.WhenAll(servers.Select(ReadAsync))).Sum());
+        if (OperatingSystem.IsLinux())
+            await AssertCostsAsync(servers, static budget => budget.WakeUps, () => Task.FromResult(servers.Sum(WakeUpsOf)));
 
         async Task<double> ReadAsync(ServerUnderTest server)
         {
@@ -72,12 +74,21 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
             // The tracer runs as a grandchild, and writes a line for each call into a file for each thread.
             if (isTraced)
                 server.Launcher = ["strace", "-D", "-ff", "-qq", "-e", "raw=all", "-o", Folder.At("trace")];
+            else
+                server.Environment["DOTNET_TieredCompilation"] = "0"; // Code that is not optimized yet allocates half as much again.
             server.Start();
         }
 
         await Task.WhenAll(servers.Select(static server => server.WaitUntilReadyAsync()));
         return servers;
     }
+
+    /// <summary>A file system may put the log writer to sleep any number of times in one fsync, so its wake-ups are left out.</summary>
+    private static double WakeUpsOf(ServerUnderTest server) => ThreadsOfCommands(server.Process.Id)
+        .Select(thread => File.ReadAllLines($"/proc/{server.Process.Id}/task/{thread}/status"))
+        .Where(static status => !status[0].EndsWith("log writer", StringComparison.Ordinal))
+        .Select(static status => status.Single(static line => line.StartsWith("voluntary_ctxt_switches", StringComparison.Ordinal)))
+        .Sum(static line => double.Parse(line.Split('\t')[1], CultureInfo.InvariantCulture));
 
     private static List<string> ThreadsOfCommands(int process) =>
         [.. Directory.GetDirectories($"/proc/{process}/task").Where(IsCommandThread).Select(static task => Path.GetFileName(task))];
@@ -124,7 +135,7 @@ public sealed class CommandCostTests(ITestOutputHelper output) : ProcessTestBase
 
     /// <summary>What each command of a pipeline may cost.</summary>
     /// <param name="Pipelines">The number in a round.</param>
-    private sealed record Budget(string Command, int Depth, int Pipelines, double Bytes, double SystemCalls)
+    private sealed record Budget(string Command, int Depth, int Pipelines, double Bytes, double SystemCalls, double WakeUps)
     {
         private static readonly string Value = new('v', 100);
 

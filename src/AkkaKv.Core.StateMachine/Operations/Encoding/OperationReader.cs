@@ -36,7 +36,9 @@ internal sealed class OperationReader
 {
     private const int RangesRetained = 1024;
 
-    /// <summary>Decoding skips over values, which the CPU cannot predict, so each command prefetches as many bytes further on.</summary>
+    /// <summary>
+    /// How far ahead of the next command an entry is prefetched, in bytes. Decoding skips over values, which defeats the CPU's prefetcher.
+    /// </summary>
     private const int PrefetchDistance = 2048;
 
     private ArgumentRange[] _ranges = new ArgumentRange[16];
@@ -134,6 +136,7 @@ internal sealed class OperationReader
         if (end < 0) return false;
         frame = new OperationFrame(operation, new RequestArguments(commands, used), (int)valueBytesMax, (int)database);
         commands = commands[end..];
+        DecodeCounter.Increment();
         if (commands.Length >= PrefetchDistance + end) CpuCache.PrefetchBytes(commands.Slice(PrefetchDistance, end));
         return true;
     }
