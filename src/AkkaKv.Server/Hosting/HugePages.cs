@@ -5,7 +5,8 @@ namespace AkkaKv.Server.Hosting;
 
 /// <summary>
 /// Has Linux back a grown heap with huge pages. A write touches several random places in the slabs, and with small pages each of them also
-/// misses the TLB. Only ranges that are resident as a whole are merged, so the process takes no more memory.
+/// misses the TLB. Only ranges that are resident as a whole are merged, so the process takes no more memory, apart from the one huge page
+/// into which Linux is copying.
 /// </summary>
 internal sealed partial class HugePages : IDisposable
 {
@@ -35,11 +36,11 @@ internal sealed partial class HugePages : IDisposable
     }
 
     /// <summary>True if Linux leaves huge pages to programs. Otherwise it merges them itself, or the operator wants none.</summary>
-    public static bool AreOnRequest => OperatingSystem.IsLinux() && Environment.SystemPageSize == 4096
+    public static bool MustBeRequested => OperatingSystem.IsLinux() && Environment.SystemPageSize == 4096
         && TryReadLines(SettingFile) is [var setting] && setting.Contains("[madvise]", StringComparison.Ordinal);
 
-    /// <summary>Returns null unless huge pages <see cref="AreOnRequest"/>.</summary>
-    public static HugePages? Start(Func<long> dataBytes) => AreOnRequest ? new HugePages(dataBytes) : null;
+    /// <summary>Returns null unless huge pages <see cref="MustBeRequested"/>.</summary>
+    public static HugePages? Start(Func<long> dataBytes) => MustBeRequested ? new HugePages(dataBytes) : null;
 
     /// <summary>Merges the aligned parts of a range whose small pages are all resident. Returns the number of its huge pages.</summary>
     public static int Merge(ulong start, ulong end)
@@ -76,6 +77,10 @@ internal sealed partial class HugePages : IDisposable
                     Merge(AddressOf(start), AddressOf(end));
             }
         }
+        catch (OutOfMemoryException)
+        {
+            // An exception on a timer's thread would end the process, which works without huge pages.
+        }
         finally
         {
             _running.Exit();
@@ -90,9 +95,9 @@ internal sealed partial class HugePages : IDisposable
         {
             return File.ReadAllLines(path);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OutOfMemoryException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return []; // The server works without huge pages.
+            return [];
         }
     }
 

@@ -10,7 +10,7 @@ public sealed class HugePagesTests
     [SkippableFact]
     public void Only_ranges_that_are_resident_as_a_whole_are_merged()
     {
-        var isSupported = HugePages.AreOnRequest && Environment.OSVersion.Version >= new Version(6, 1);
+        var isSupported = HugePages.MustBeRequested && Environment.OSVersion.Version >= new Version(6, 1);
         Prerequisite.Require(isSupported ? null : "It needs Linux 6.1 or later, with transparent_hugepage=madvise.");
 
         // The C library maps this much afresh, so none of it is resident.
