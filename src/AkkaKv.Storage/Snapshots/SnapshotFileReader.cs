@@ -13,6 +13,9 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <summary>The number of frames that are read and verified in parallel when the state is loaded.</summary>
     private const int FramesPerRead = 16;
 
+    /// <summary>Smaller data files are not worth further threads and their buffers.</summary>
+    private const long ParallelBytesMin = 8 * 1024 * 1024;
+
     private readonly IFileSystem _files;
     private readonly IFile _file;
     private readonly string _path;
@@ -104,8 +107,11 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
     /// <param name="progress">Is kept up to date, and stays as it is after a failure.</param>
     /// <exception cref="DamagedDataException">A file is missing or corrupt.</exception>
-    public KeyValueState ReadState(bool includeItems = true, LoadProgress? progress = null, CancellationToken cancellation = default) =>
-        ReadState(new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run }, progress, cancellation);
+    public KeyValueState ReadState(bool includeItems = true, LoadProgress? progress = null, CancellationToken cancellation = default)
+    {
+        var isParallel = DataFiles.Sum(static file => file.Length) >= ParallelBytesMin;
+        return ReadState(new SnapshotReader(includeItems) { RunPieces = isParallel ? ParallelPieces.Run : null }, progress, cancellation);
+    }
 
     /// <summary>Decodes the content with a given reader.</summary>
     public KeyValueState ReadState(SnapshotReader reader, LoadProgress? progress = null, CancellationToken cancellation = default)

@@ -66,7 +66,7 @@ internal static class LatencyCommand
         };
         var rate = flags.Number("--rate", 0);
         var settings = string.Join("\n  ", flags.Texts("--settings"));
-        var peers = flags.Has("--peers") ? FindPeers(port + 200).ToList() : [];
+        var peers = flags.Has("--peers") ? Peer.FindReplicated(port + 200).ToList() : [];
         flags.RejectUnknown();
 
         Run? killed = null;
@@ -90,14 +90,6 @@ internal static class LatencyCommand
 
         output.Show("latency", Summary(runs) + (killed is null ? "" : FaultSummary(killed)));
         return runs.Append(killed).Any(static run => run?.Result.Problems.Count > 0) ? 1 : 0;
-    }
-
-    private static IEnumerable<Func<Task<Target>>> FindPeers(int port)
-    {
-        if (Peer.Etcd.Find() is { } etcd)
-            yield return async () => await EtcdTarget.StartAsync(etcd, port).ConfigureAwait(false);
-        if (Peer.Redis.Find() is { } redis)
-            yield return async () => await RedisTarget.StartAsync(redis, port + 20, RedisMode.Replicated).ConfigureAwait(false);
     }
 
     /// <param name="victim">The server to kill and restart; null for none.</param>

@@ -53,14 +53,10 @@ internal static class StandardCommand
     /// <param name="basePort">The first of 100 consecutive ports.</param>
     private static IEnumerable<Func<Task<Target>>> FindPeers(int basePort)
     {
-        if (Peer.Etcd.Find() is { } etcd)
-            yield return async () => await EtcdTarget.StartAsync(etcd, basePort).ConfigureAwait(false);
+        foreach (var start in Peer.FindReplicated(basePort))
+            yield return start;
         if (Peer.Redis.Find() is { } redis)
-        {
-            yield return async () => await RedisTarget.StartAsync(redis, basePort + 20, RedisMode.Replicated).ConfigureAwait(false);
             yield return async () => await RedisTarget.StartAsync(redis, basePort + 40, RedisMode.InMemory).ConfigureAwait(false);
-        }
-
         if (Peer.Garnet.Find() is { } garnet)
             yield return async () => await GarnetTarget.StartAsync(garnet, basePort + 60, Workload.Keys).ConfigureAwait(false);
     }

@@ -16,6 +16,16 @@ internal sealed record Peer(string Name, string Program)
     /// <summary>The name and version of the installed program.</summary>
     public string Description => $"{Name} {Machine.VersionOfProgram(Require())}";
 
+    /// <summary>Returns a start function for each installed store that replicates its writes durably.</summary>
+    /// <param name="basePort">The first of 40 consecutive ports.</param>
+    public static IEnumerable<Func<Task<Target>>> FindReplicated(int basePort)
+    {
+        if (Etcd.Find() is { } etcd)
+            yield return async () => await EtcdTarget.StartAsync(etcd, basePort).ConfigureAwait(false);
+        if (Redis.Find() is { } redis)
+            yield return async () => await RedisTarget.StartAsync(redis, basePort + 20, RedisMode.Replicated).ConfigureAwait(false);
+    }
+
     /// <summary>Returns the path of the program, or reports why it is skipped and returns null.</summary>
     public string? Find()
     {

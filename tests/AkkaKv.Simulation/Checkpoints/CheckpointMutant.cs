@@ -97,9 +97,8 @@ internal sealed record CheckpointMutant(string Name, string Violation)
     /// <summary>Passes each key that was in a data file before an entry to an action, with its item afterwards.</summary>
     private static Func<KeyValueState, Action> ForSavedKeys(Action<SavedKey, Item?> act) => state =>
     {
-        var (table, items) = (state.TableOf(0)!, new List<Item>());
-        table.Scan(0, int.MaxValue, timestamp: 0, items);
-        var keys = (from item in items
+        var table = state.TableOf(0)!;
+        var keys = (from item in CheckpointSchedule.KeysOf(table)
                     let file = table.Files.GroupAt(item.Location.Address) as FileGroup
                     where file is not null
                     select new SavedKey(table, item, file, table.Files.Places[item.Location.Address])).ToList();

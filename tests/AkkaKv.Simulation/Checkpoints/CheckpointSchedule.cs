@@ -115,7 +115,7 @@ internal sealed class CheckpointSchedule
         foreach (var item in due) _store.Apply(writer => RemovalIfUnchanged.Write<ExpireIfUnchanged>(writer, item, database), session: 0);
     }
 
-    private static List<Item> KeysOf(KeyTable table)
+    public static List<Item> KeysOf(KeyTable table)
     {
         var items = new List<Item>();
         table.Scan(0, int.MaxValue, timestamp: 0, items);

@@ -10,13 +10,21 @@ public sealed class ParallelLoadTests
     [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Data_files_that_load_on_several_threads_give_the_same_state(bool loadsStubs)
+    public void Data_files_that_load_on_several_threads_give_the_same_state(bool loadsStubs) => AssertSameState(12_000, loadsStubs);
+
+    /// <summary>The first slab of a class is copied whenever it grows, while other loaders fill their blocks.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Loaders_share_the_small_slabs_of_a_new_table(bool loadsStubs) => AssertSameState(1_200, loadsStubs);
+
+    private static void AssertSameState(int keys, bool loadsStubs)
     {
         var options = CheckpointedStore.DefaultOptions with { DataFileBytes = 100_000, SegmentBytes = 4 << 20 };
         var store = new CheckpointedStore(new SimulatedFileSystem(seed: 1), options: options);
-        Write(store, count: 12_000, step: 1);
+        Write(store, count: keys, step: 1);
         store.Checkpoint();
-        Write(store, count: 12_000, step: 7);
+        Write(store, count: keys, step: 7);
         store.Checkpoint();
         using var file = store.Storage.Snapshots.Open(store.State.Applied);
         if (loadsStubs)

@@ -58,9 +58,9 @@ internal sealed class TableFiles
     /* The writer. */
 
     /// <summary>Called before a key changes. Both versions have the same address if it changes in place.</summary>
-    /// <param name="next">The place of a key that is being loaded from a file; with the group 0, the key becomes dirty.</param>
+    /// <param name="loadedFrom">The place of a key that is being loaded; with the group 0, the key becomes dirty.</param>
     /// <returns>The place that the key had.</returns>
-    public Place OnChanging(in TableChange change, Place next = default)
+    public Place OnChanging(in TableChange change, Place loadedFrom = default)
     {
         var (place, capture) = (default(Place), (TableCapture?)null);
         lock (Gate)
@@ -74,7 +74,7 @@ internal sealed class TableFiles
 
             if (change.New.Exists)
             {
-                Enter(change.New.Address, change.New.Size, next);
+                Enter(change.New.Address, change.New.Size, loadedFrom);
                 _all = _all.Plus(change.New.Size, +1);
             }
         }

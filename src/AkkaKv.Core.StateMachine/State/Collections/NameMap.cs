@@ -135,7 +135,7 @@ internal readonly struct NameMap(Tree tree)
         {
             var at = OffsetOf(page[..length], pairs[used]);
             var (end, number) = at < length ? (Page.Read(page, at).End, NumberIn(Page.KeyAt(page, at)))
-                : (at, length == 0 ? 0 : NumberIn(Page.LastKeyOf(page[..length])) + 1);
+                : (at, NumberAfter(page[..length]));
             if (at == length && (number > SequenceNumberMax || Page.Count(page[..length]) >= sequencedMax)) break;
             var key = NameTree.KeyOf((uint)number, pairs[used], keyBuffer);
             var newEnd = at + Page.LengthOf(key, pairs[used + 1]);
@@ -150,6 +150,9 @@ internal readonly struct NameMap(Tree tree)
     }
 
     private static long NumberIn(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt32BigEndian(key);
+
+    /// <summary>Returns the sequence number of a name that is appended to the last page.</summary>
+    private static long NumberAfter(ReadOnlySpan<byte> page) => page.IsEmpty ? 0 : NumberIn(Page.LastKeyOf(page)) + 1;
 
     /// <summary>Returns the offset of the element with a name; the length of the page if it has none.</summary>
     private static int OffsetOf(ReadOnlySpan<byte> page, ReadOnlySpan<byte> name)
@@ -191,7 +194,7 @@ internal readonly struct NameMap(Tree tree)
     private Tree PutShort(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, int sequencedMax, TreeWriter? writer)
     {
         var cursor = Search(name);
-        var number = cursor.IsFound ? NumberIn(cursor.Key) : tree.IsEmpty ? 0 : NumberIn(Page.LastKeyOf(cursor.CurrentPage)) + 1;
+        var number = cursor.IsFound ? NumberIn(cursor.Key) : NumberAfter(cursor.CurrentPage);
         if (!cursor.IsFound && (number > SequenceNumberMax + 1 || tree.Count >= sequencedMax)) return PutHashed(name, value, writer);
         if (!cursor.IsFound && number > SequenceNumberMax) return new NameMap(Renumbered()).Put(name, value, sequencedMax, writer);
 

@@ -13,11 +13,8 @@ internal delegate void PieceRunner(int count, Action<int> run);
 /// <param name="onItem">See <see cref="SnapshotItemLoader"/>. With it, the files are loaded one at a time and in their order.</param>
 internal sealed class CheckpointLoader(KeyValueState state, ItemSink? onItem)
 {
-    /// <summary>About a quarter of the work needs the lock, so further loaders would only take memory for their buffers.</summary>
+    /// <summary>Keys enter the table under one lock, so further loaders would mostly wait, and take memory for their buffers.</summary>
     private const int LoadersMax = 4;
-
-    /// <summary>Less data is not worth a thread.</summary>
-    private const long LoaderBytesMin = 4 * 1024 * 1024;
 
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<(DataFile File, FileGroup Group)> _files = new();
@@ -31,7 +28,7 @@ internal sealed class CheckpointLoader(KeyValueState state, ItemSink? onItem)
     /// <param name="runPieces">Null to do all work on the caller's thread.</param>
     public string? Load(DataFileSource source, PieceRunner? runPieces)
     {
-        var count = (int)Math.Min(Math.Min(LoadersMax, _files.Count), _files.Sum(static stored => stored.File.Length) / LoaderBytesMin);
+        var count = Math.Min(LoadersMax, _files.Count);
         if (runPieces is null || onItem is not null || count < 2) return LoadRemaining(source);
         var problems = new string?[count];
         runPieces(count, piece => problems[piece] = LoadRemaining(source));

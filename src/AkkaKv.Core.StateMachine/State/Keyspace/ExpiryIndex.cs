@@ -7,15 +7,16 @@ namespace AkkaKv.Core.State;
 /// item is removed immediately and no stale entries accumulate. Used on the replica's thread only.
 /// </summary>
 /// <remarks>
-/// A key whose expiry is postponed, as that of a session is with every use, keeps its position. The heap is ordered by each key's
-/// <b>bound</b>: the time at which it was due when it last moved. The key moves only once that time is reached.
+/// A key whose expiry is postponed, as that of a session is with every use, keeps its position. The heap is ordered by a lower bound of
+/// each key's time: the time at which it was due when it last moved. The key moves only once a search reaches that bound. Followers do not
+/// search, so a new leader first works off their postponed keys.
 /// </remarks>
 internal sealed class ExpiryIndex(SlabHeap items)
 {
     private const int Arity = 4;
     private const long Year2100Seconds = 4_102_444_800; // Caps each expiry so that their sum fits in 64 bits.
 
-    /// <summary>The most postponed keys that one search moves, which takes about two milliseconds.</summary>
+    /// <summary>The most postponed keys that one search moves. Requests wait meanwhile.</summary>
     private const int MovesPerSearchMax = 1024;
 
     private readonly SlabArray<Node> _heap = new(blockLength: 1);
@@ -127,7 +128,7 @@ internal sealed class ExpiryIndex(SlabHeap items)
 
     private long BoundAt(int index) => items.DueAt(At(index).Address) - At(index).Postponement;
 
-    private void CountKey(in Footprint key, int sign)
+    private void CountKey(in KeyVersion key, int sign)
     {
         if (key.ExpireAt == Item.NoExpiry) return;
         var (memory, offloadableBytes) = (sign * key.Memory, sign * key.Size.OffloadableBytes);

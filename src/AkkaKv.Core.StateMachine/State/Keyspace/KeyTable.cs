@@ -167,12 +167,12 @@ internal sealed class KeyTable
     /// Enters an item that is stored in <see cref="Heap"/> in place of <paramref name="old"/>, or adds it if that is null. The caller frees
     /// the old block. If both have the same block, its header is written here, once the old version has been preserved.
     /// </summary>
-    /// <param name="next">The place of a key that is being loaded from a file.</param>
+    /// <param name="loadedFrom">The place of a key that is being loaded from a file.</param>
     /// <returns>The place that the old item had.</returns>
-    public Place Link(Item? old, Item item, Place next = default)
+    public Place Link(Item? old, Item item, Place loadedFrom = default)
     {
         var change = new TableChange(old, item);
-        var place = Account(change, old, item, next);
+        var place = Account(change, old, item, loadedFrom);
         var (number, address) = (NumberOf(change.Hash), change.New.Address);
         if (_partitions[number] is not { } partition)
         {
@@ -198,7 +198,7 @@ internal sealed class KeyTable
     public Place Unlink(Item item)
     {
         var change = new TableChange(item, null);
-        var place = Account(change, item, null, next: default);
+        var place = Account(change, item, null, loadedFrom: default);
         var number = NumberOf(change.Hash);
         var partition = _partitions[number]!;
         partition.Remove(change.Hash, change.Old.Address);
@@ -278,10 +278,10 @@ internal sealed class KeyTable
     }
 
     /// <summary>Hands a change to every account, while readers still find the old version. Returns the place of that.</summary>
-    private Place Account(in TableChange change, Item? old, Item? item, Place next)
+    private Place Account(in TableChange change, Item? old, Item? item, Place loadedFrom)
     {
         Observer?.OnChanging(old, item);
-        var place = Files.OnChanging(change, next);
+        var place = Files.OnChanging(change, loadedFrom);
         Preserve(change.Hash, change.Old.Address, change.New.Address);
         Expiries.OnChange(change);
         CountStubs(old, item);
@@ -305,12 +305,12 @@ internal sealed class KeyTable
         if (item is ColdItem cold) Heap.Stubs.Change(cold, +1);
     }
 
-    private void CountObject(Item item, in Footprint footprint, int sign)
+    private void CountObject(Item item, in KeyVersion version, int sign)
     {
-        OnObjectChanged(item, footprint.Memory.Bytes, isLinked: sign > 0);
+        OnObjectChanged(item, version.Memory.Bytes, isLinked: sign > 0);
         if (!IsLargeCollection(item)) return;
-        LargeCollectionBytes += sign * footprint.Memory.Bytes;
-        OffloadableCollectionBytes += sign * footprint.Size.OffloadableBytes;
+        LargeCollectionBytes += sign * version.Memory.Bytes;
+        OffloadableCollectionBytes += sign * version.Size.OffloadableBytes;
     }
 
     private void OnObjectChanged(Item item, long bytes, bool isLinked)

@@ -223,13 +223,13 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Enters an item that is already stored in the table's heap, in place of <paramref name="old"/>.</summary>
-    /// <param name="next">The place of a key that is being loaded from a file.</param>
-    public void Link(Item? old, Item item, in Lineage lineage = default, Place next = default)
+    /// <param name="loadedFrom">The place of a key that is being loaded from a file.</param>
+    public void Link(Item? old, Item item, in Lineage lineage = default, Place loadedFrom = default)
     {
         var table = Table;
         item.Usage = old?.Usage ?? Usage.New(Clock);
         table.Heap.SetUsage(item.Location.Address, item.Usage);
-        var place = table.Link(old, item, next);
+        var place = table.Link(old, item, loadedFrom);
         owner.Observers.OnWrite(number, old, item);
         _undoLog.Record(this, old, place, item, lineage);
     }

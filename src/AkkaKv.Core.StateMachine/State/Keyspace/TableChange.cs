@@ -6,12 +6,12 @@ namespace AkkaKv.Core.State;
 internal readonly struct TableChange(Item? old, Item? item)
 {
     public readonly ulong Hash = (item ?? old)!.Hash;
-    public readonly Footprint Old = new(old);
-    public readonly Footprint New = new(item);
+    public readonly KeyVersion Old = new(old);
+    public readonly KeyVersion New = new(item);
 }
 
 /// <summary>What the accounts of a table need to know of one version of a key. An absent key has no address, size or expiry.</summary>
-internal readonly struct Footprint
+internal readonly struct KeyVersion
 {
     public readonly BlockAddress Address;
 
@@ -27,7 +27,7 @@ internal readonly struct Footprint
     /// <inheritdoc cref="Item.IsLock"/>
     public readonly bool IsLock;
 
-    public Footprint(Item? item)
+    public KeyVersion(Item? item)
     {
         if (item is null) return;
         Address = item.Location.Address;

@@ -72,7 +72,7 @@ internal sealed class RecordBatch(Lock gate)
             var table = pending.Keyspace.Table;
             var item = table.Heap.Read(pending.Address, pending.Hash, _item)!;
             if (table.FindStored(item.Key, pending.Hash, ItemAccess.View, _found) is not null) return false;
-            pending.Keyspace.Link(null, item, next: pending.Place);
+            pending.Keyspace.Link(null, item, loadedFrom: pending.Place);
         }
 
         return true;
