@@ -3,7 +3,7 @@ using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Transfer;
 
-/// <summary>Formats sizes and slots for an operator.</summary>
+/// <summary>Formats sizes, times and slots for an operator.</summary>
 internal static class TextFormat
 {
     /// <summary>The number of slot ranges that are shown.</summary>
@@ -20,6 +20,10 @@ internal static class TextFormat
             size /= 1024;
         return size.ToString(size < 10 && unit > 0 ? "0.0" : "0", CultureInfo.InvariantCulture) + " " + Units[unit];
     }
+
+    /// <summary>Formats Unix milliseconds as <c>--until</c> takes them.</summary>
+    public static string Time(long timestamp) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(timestamp).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Returns the ranges of a set, abridged if there are many.</summary>
     public static string Ranges(SlotSet slots) => slots.Ranges.Count() - RangesMax is > 0 and var more

@@ -3,6 +3,7 @@ using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Http;

@@ -27,6 +27,11 @@ internal static class BackupFile
         return Read(backup.Path, stream, createReader, progress: null);
     }
 
+    /// <summary>Passes one part of a backup to a reader, and only verifies the others.</summary>
+    /// <exception cref="IOException">The file cannot be read, or is damaged.</exception>
+    public static BackupContent ReadPart(BackupLocation backup, int wanted, SnapshotReader reader) =>
+        Read(backup, part => part == wanted ? reader : new SnapshotReader(loadsItems: false));
+
     /// <summary>Verifies the rest of an open backup, and streams its items. Scripts and functions are those of the first part.</summary>
     /// <param name="onItem">Null to only verify.</param>
     /// <exception cref="IOException">The file cannot be read, or is damaged.</exception>

@@ -1,6 +1,4 @@
-using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Core.RedisTypes.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Checkpoints;
@@ -52,9 +50,16 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
-        var (view, next) = Replay(state, end);
+        var (view, next) = new OfflineReplay(state, storage.Values, output).ApplyUntil(storage.ReadAfter(state.AppliedIndex), end);
         using (view)
         {
+            if (next is null && state.AppliedIndex < storage.Snapshot.Index)
+            {
+                throw new IOException(
+                    $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {storage.First}. "
+                    + "Try another server. The log-retention setting controls how much of the log is retained.");
+            }
+
             if (view.Position.Index == LogIndex.Zero)
                 throw new IOException($"{directory} held no data yet at that time.");
             var (written, _) = target.Write(sink => WriteSnapshot(view, sink), needsAllSlots: false);
@@ -65,18 +70,10 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
 
         output.WriteLine(
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
-        if (next?.Index.Value == end.Index)
-        {
-            var last = new ChangeIds(state).ToId(state.Outcomes.Last with { Index = next.Index });
-            output.WriteLine(
-                $"The change {end.Text} is excluded too: its entry has later changes, up to {last}, and is "
-                + $"applied as a whole. --until {end.Index} includes all of them.");
-        }
+        end.ReportExcludedChange(state, next, output);
     }
 
-    public static string Describe(LogIndex index, long timestamp) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
+    public static string Describe(LogIndex index, long timestamp) => $"entry {index} of {TextFormat.Time(timestamp)}";
 
     private KeyValueState LoadBase(string directory, BackupLocation? backup)
     {
@@ -93,36 +90,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
             _ => Load(own)[own],
         };
 
-        List<KeyValueState> Load(int wanted) => [.. BackupFile.Read(backup, part => CreateReader(loadsItems: part == wanted)).Parts];
-    }
-
-    private SnapshotReader CreateReader(bool loadsItems)
-    {
-        SnapshotReader? reader = null;
-        return reader = new SnapshotReader(loadsItems, loadsItems ? (_, _) => storage.Values.LimitMemory(reader!.State) : null);
-    }
-
-    /// <summary>Applies the log up to the recovery point.</summary>
-    /// <returns>The data at that point, and the first entry that is excluded, which is null if the log ends earlier.</returns>
-    private (PointInTimeView View, Entry? Next) Replay(KeyValueState state, RecoveryPoint end)
-    {
-        foreach (var entry in storage.ReadAfter(state.AppliedIndex))
-        {
-            if (!end.Reaches(entry.Index, entry.Timestamp))
-                return (state.OpenView(), entry);
-
-            // Which commands of an entry are changes is known only once it is applied.
-            var before = entry.Index.Value == end.Index ? state.OpenView() : null;
-            state.Apply(entry, DiscardedResults.Instance);
-            if (before is not null && end.IsInsideLastEntryOf(state))
-                return (before, entry);
-            before?.Dispose();
-            storage.Values.LimitMemory(state);
-        }
-
-        return state.AppliedIndex >= storage.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(
-            $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {storage.First}. "
-            + "Try another server. The log-retention setting controls how much of the log is retained.");
+        List<KeyValueState> Load(int wanted) => [.. BackupFile.ReadPart(backup, wanted, OfflineReplay.CreateReader(storage.Values)).Parts];
     }
 
     public static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)

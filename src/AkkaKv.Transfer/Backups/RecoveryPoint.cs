@@ -38,6 +38,18 @@ internal readonly record struct RecoveryPoint(long Index = long.MaxValue, long T
     /// <summary>Returns true for the id of a change in another cluster's log.</summary>
     public bool IsForeignTo(KeyValueState state) => IdPart is { } part && new ChangeIds(state).HasForeignTag(part);
 
+    /// <summary>Explains why a replay has ended before the entry that this point names, if it has.</summary>
+    /// <param name="next">The first entry that is excluded.</param>
+    public void ReportExcludedChange(KeyValueState state, Entry? next, TextWriter output)
+    {
+        if (next?.Index.Value != Index)
+            return;
+        var last = new ChangeIds(state).ToId(state.Outcomes.Last with { Index = next.Index });
+        output.WriteLine(
+            $"The change {Text} is excluded too: its entry has later changes, up to {last}, and is applied as a whole. --until {Index} "
+            + "includes all of them.");
+    }
+
     private static bool TryParse(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 }

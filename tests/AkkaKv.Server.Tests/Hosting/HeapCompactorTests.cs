@@ -1,4 +1,4 @@
-using AkkaKv.Server.Hosting;
+using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Server.Tests.Hosting;
 

@@ -1,28 +1,22 @@
 using AkkaKv.Actors;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
-using AkkaKv.Server.Hosting;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Checkpoints;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
 
 /// <summary>
-/// Applies the entries of a recovery within the limits that a server has, and without the commands of <c>--skip</c>. If another command
-/// ends or blocks the replay, it gives the command line that leaves that one out too.
+/// Runs the <see cref="OfflineReplay"/> of a recovery without the commands of <c>--skip</c>. If another command ends or blocks the replay,
+/// it gives the command line that leaves that one out too.
 /// </summary>
 /// <param name="advice">Has the options of this recovery.</param>
 internal sealed class ReplaySupervisor(SkipList skips, StepAdvice advice, TextWriter output)
 {
-    private readonly long _heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-    private readonly HeapCompactor _compactor = new();
-
-    private ProgressReporter? _progress;
-
     /// <summary>Null unless a replay is running. The message of a failure may need its memory.</summary>
-    private volatile KeyValueState? _state;
+    private volatile OfflineReplay? _replay;
 
     /// <summary>The command that has thrown, unless the data itself does not fit.</summary>
     private RunningStep _failed;
@@ -32,7 +26,7 @@ internal sealed class ReplaySupervisor(SkipList skips, StepAdvice advice, TextWr
     /// <summary>Watches a replay. The caller must hold the directory's lock.</summary>
     public SurvivingData Watch(IFileSystem files, Func<SurvivingData> replay)
     {
-        var watchdog = new StepWatchdog(files, () => _state, new KeyValueStoreOptions { Servers = [] }.MaxCommandTime, OnOverrun);
+        var watchdog = new StepWatchdog(files, () => _replay?.State, new KeyValueStoreOptions { Servers = [] }.MaxCommandTime, OnOverrun);
         if (watchdog.Interrupted is { Command: not null } last && !skips.Names(last.Position))
         {
             output.WriteLine(
@@ -48,48 +42,37 @@ internal sealed class ReplaySupervisor(SkipList skips, StepAdvice advice, TextWr
         finally
         {
             watchdog.Dispose();
-            _state = null;
+            _replay = null;
         }
     }
 
-    public void Begin(KeyValueState state)
+    public void Begin(KeyValueState state, OfflineValues values)
     {
-        // An index is built only for an entry that queries it, and gives way to the data.
-        var heap = new HeapTable(_heapBytes, maxMemory: 0);
-        state.ReplayedUpTo = LogIndex.End;
-        state.Derived.IsPaused = true;
-        state.Derived.SetLimits(state, heap, new MemoryLimit(0, EvictionPolicy.NoEviction), heap.Limit);
-        _compactor.Limit = heap.HeapBytes;
+        _replay = new OfflineReplay(state, values, output);
         skips.Begin(state);
-        _progress = new ProgressReporter(output, "Replaying the log", "entries");
-        _state = state;
     }
 
     public void Apply(Entry entry)
     {
-        var state = _state!;
+        var replay = _replay!;
         skips.BeforeEntry(entry);
-        _compactor.CompactIfDue();
-        state.MarkPending(entry);
         try
         {
-            state.Apply(entry, DiscardedResults.Instance);
+            replay.Apply(entry);
         }
         catch (Exception failure) when (failure is not (ColdValueException or IOException))
         {
-            var lacksHeap = failure is OutOfMemoryException && OutOfMemoryReport.FindLargerHeap(state, _heapBytes) > 0;
-            _failed = lacksHeap ? default : state.Running;
+            var lacksHeap = failure is OutOfMemoryException && OutOfMemoryReport.FindLargerHeap(replay.State, OfflineReplay.HeapBytes) > 0;
+            _failed = lacksHeap ? default : replay.State.Running;
             throw;
         }
-
-        _progress!.Add(1);
     }
 
     /// <summary>Follows the last entry.</summary>
     public void End()
     {
         // Salvage passes over a directory without data.
-        if (_state!.AppliedIndex > LogIndex.Zero) skips.End(_state);
+        if (_replay!.State.AppliedIndex > LogIndex.Zero) skips.End(_replay.State);
     }
 
     /// <summary>Returns the message for the failure, if <see cref="HasCommandFailed"/>.</summary>

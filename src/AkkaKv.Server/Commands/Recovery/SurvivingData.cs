@@ -132,7 +132,7 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
         KeyValueState state, IEnumerable<Entry> entries, OfflineValues values, ReplaySupervisor supervisor,
         Action<LogIndex>? beforeEntry = null)
     {
-        supervisor.Begin(state);
+        supervisor.Begin(state, values);
         var (committed, barrier) = (state.AppliedIndex, state.AppliedIndex);
         foreach (var entry in entries)
         {
@@ -140,7 +140,6 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed, Of
             if (entry.Index - barrier >= UncommittedMax) committed = entry.Index + -UncommittedMax;
             beforeEntry?.Invoke(entry.Index);
             supervisor.Apply(entry);
-            values.LimitMemory(state);
         }
 
         supervisor.End();

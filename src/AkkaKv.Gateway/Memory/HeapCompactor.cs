@@ -1,6 +1,6 @@
 using System.Runtime;
 
-namespace AkkaKv.Server.Hosting;
+namespace AkkaKv.Gateway.Memory;
 
 /// <summary>
 /// Compacts the heap before garbage takes it to its limit, because the runtime's own last collection (.NET 10) can fail with a sixth of the
