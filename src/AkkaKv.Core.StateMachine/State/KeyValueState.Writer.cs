@@ -99,10 +99,7 @@ public sealed partial class KeyValueState
     /// <summary>The storage id of each replica, and the roster.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
-    /// <summary>
-    /// The earliest time at which anything may expire, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does. It can be an
-    /// expiry that has since been postponed.
-    /// </summary>
+    /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
     public long SoonestExpiry => Math.Min(StagingDeadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
 
     internal WriteObservers Observers => _databases.Observers;

@@ -378,7 +378,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <param name="count">
     /// The number of items to visit. Partitions are visited whole, so it may be exceeded. Expired items count but are not returned.
     /// </param>
-    /// <param name="into">Receives the items. Their collection elements must not be accessed.</param>
+    /// <param name="into">
+    /// Receives the items. Their collection elements must not be accessed. A string may show a part of a concurrent edit, such as APPEND.
+    /// </param>
     /// <param name="database">The database to scan.</param>
     /// <returns>The next cursor; 0 when the scan is complete.</returns>
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>

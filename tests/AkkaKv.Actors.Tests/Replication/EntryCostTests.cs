@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -13,12 +12,13 @@ namespace AkkaKv.Actors.Tests.Replication;
 /// Counts the parts of an entry's fixed cost that cannot be seen from outside a process. <c>CommandCostTests</c> of the server counts the
 /// others. Raise a limit only together with new measurements of the benchmark.
 /// </summary>
+[CollectionDefinition(nameof(EntryCostTests), DisableParallelization = true)]
+[Collection(nameof(EntryCostTests))]
 public sealed class EntryCostTests(ITestOutputHelper output)
 {
     private const int Writes = 100;
     private const int MessagesMax = 14, DecodesMax = 7;
 
-    private static readonly ConcurrentDictionary<int, long> DecodesByThread = new();
     private static int _messages;
 
     [Fact]
@@ -32,9 +32,9 @@ public sealed class EntryCostTests(ITestOutputHelper output)
 
         for (var i = 0; i < Writes; i++)
         {
-            var before = (Messages: Volatile.Read(ref _messages), Decodes: DecodesByThread.Values.Sum());
+            var before = (Messages: Volatile.Read(ref _messages), Decodes: DecodeCounter.Count);
             await follower.PutAsync("key", "value");
-            (messages[i], decodes[i]) = (Volatile.Read(ref _messages) - before.Messages, DecodesByThread.Values.Sum() - before.Decodes);
+            (messages[i], decodes[i]) = (Volatile.Read(ref _messages) - before.Messages, DecodeCounter.Count - before.Decodes);
         }
 
         // Heartbeats and timers add to some writes, and the last message of one may count for the next.
@@ -51,10 +51,8 @@ public sealed class EntryCostTests(ITestOutputHelper output)
 
     private sealed class CountingQueue : UnboundedMessageQueue, IMessageQueue
     {
-        /// <summary>Runs on the replication thread, before and after each message.</summary>
         bool IMessageQueue.TryDequeue(out Envelope envelope)
         {
-            DecodesByThread[Environment.CurrentManagedThreadId] = DecodeCounter.OfThisThread;
             var hasMessage = TryDequeue(out envelope);
             if (hasMessage)
                 Interlocked.Increment(ref _messages);

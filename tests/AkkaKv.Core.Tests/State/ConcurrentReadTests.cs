@@ -166,6 +166,29 @@ public sealed class ConcurrentReadTests
         Assert.All(counts, count => Assert.True(count > 0));
     }
 
+    [Fact]
+    public async Task Scan_copies_no_string_that_is_half_overwritten_or_not_filled_yet()
+    {
+        var log = new TestLog();
+        string[] values = [new('a', 30_000), new('b', 30_000)];
+        using var stop = new CancellationTokenSource();
+        var seen = 0;
+        var reader = Task.Run(() =>
+        {
+            for (var items = new List<Item>(); !stop.IsCancellationRequested; items.Clear())
+            {
+                log.State.TableOf(0)!.PartitionOf(log.State.HashOf("k"u8))?.CopyTo(items, ItemAccess.Copy);
+                Assert.All(items, item => Assert.True(values.Contains(TestLog.Text(item.Value))));
+                Interlocked.Add(ref seen, items.Count);
+            }
+        });
+        for (var i = 0; (i < Steps || Volatile.Read(ref seen) < 100) && !reader.IsCompleted; i++)
+            log.Do(i % 10 == 0 ? ["DEL", "k"] : ["SET", "k", values[i % 2]]);
+
+        await stop.CancelAsync();
+        await reader;
+    }
+
     /// <summary>
     /// The writer repeatedly modifies one large value in place. A reader that pins the item in a validated read must see one unchanging
     /// value.

@@ -7,34 +7,18 @@ public sealed class ExpiryIndexTests
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
 
     [Fact]
-    public void Postponed_key_moves_only_when_its_earlier_expiry_is_due()
+    public void Many_keys_with_a_later_expiry_hide_no_key_from_expiry_or_eviction()
     {
-        _log.Do("SET", "session", "v", "PX", "100");
-        _log.Do("SET", "other", "v", "PX", "200");
-        _log.Do("PEXPIRE", "session", "300");
-        Assert.Equal(_log.Timestamp + 100, _log.State.SoonestExpiry);
-
-        Assert.Empty(DueAfter(100));
-
-        Assert.Equal(_log.Timestamp + 200, _log.State.SoonestExpiry);
-        Assert.Equal(["other"], DueAfter(299));
-        Assert.Equal(["other", "session"], DueAfter(300));
-    }
-
-    [Fact]
-    public void Key_behind_many_postponed_ones_is_found_in_bounded_steps()
-    {
-        const int Postponed = 3_000;
-        for (var i = 0; i < Postponed; i++) _log.Do("SET", $"{i}", "v", "PX", "100");
+        const int Extended = 3_000;
+        for (var i = 0; i < Extended; i++) _log.Do("SET", $"{i}", "v", "PX", "100");
         _log.Do("SET", "due", "v", "PX", "200");
-        for (var i = 0; i < Postponed; i++) _log.Do("PEXPIRE", $"{i}", "300");
+        for (var i = 0; i < Extended; i++) _log.Do("PEXPIRE", $"{i}", "300");
 
-        Assert.Empty(DueAfter(200));
-        Assert.Empty(DueAfter(200));
         Assert.Equal(["due"], DueAfter(200));
+        Assert.Equal(["due"], DueAfter(1_000_000, max: 1));
     }
 
-    /// <summary>The lengths move records between blocks and objects, and the distances exceed what a node can hold.</summary>
+    /// <summary>The lengths move records between blocks and objects.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -53,15 +37,15 @@ public sealed class ExpiryIndexTests
             if (step % 20 > 0) continue;
 
             var soonest = model.Values.DefaultIfEmpty(long.MaxValue).Min();
-            Assert.True(_log.State.SoonestExpiry - _log.Timestamp <= soonest);
+            Assert.Equal(soonest == long.MaxValue ? Item.NoExpiry : _log.Timestamp + soonest, _log.State.SoonestExpiry);
             Assert.Equal(model.Where(each => each.Value <= after).Select(static each => each.Key).Order(), DueAfter(after));
         }
     }
 
-    private List<string> DueAfter(long milliseconds)
+    private List<string> DueAfter(long milliseconds, int max = 1_000)
     {
         var due = new List<Item>();
-        _log.State.CollectExpired(_log.Timestamp + milliseconds, 1_000, due);
+        _log.State.CollectExpired(_log.Timestamp + milliseconds, max, due);
         return [.. due.Select(static item => TestLog.Text(item.Key)).Order()];
     }
 }

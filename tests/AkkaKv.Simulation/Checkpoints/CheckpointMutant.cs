@@ -29,14 +29,6 @@ internal sealed record CheckpointMutant(string Name, string Violation)
         StaysClean("a long string that is overwritten in place", static (old, now) => now == old && now is StringItem),
         StaysClean("a hash whose fields are swept", static (old, now) => now is CollectionItem && now != old && now.Version == old.Version),
         StaysClean("a key with a new expiry", static (old, now) => now.ExpireAt != old.ExpireAt),
-        new("a postponed key hides the keys behind it", "^R14")
-        {
-            BeforeEntry = ForSavedKeys(static (saved, now) =>
-            {
-                ref var soonest = ref SoonestOf(saved.Table.Expiries);
-                if (soonest == saved.Item.DueAt && now?.DueAt > soonest) soonest = now.DueAt;
-            }),
-        },
         new("a block that moves loses its place", "place != default")
         {
             BeforeEntry = ForSavedKeys(static (saved, now) =>
@@ -118,9 +110,6 @@ internal sealed record CheckpointMutant(string Name, string Violation)
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_preserved")]
     private static extern ref PreservedItems PreservedOf(TableCapture capture);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Soonest>k__BackingField")]
-    private static extern ref long SoonestOf(ExpiryIndex index);
 
     private sealed record SavedKey(KeyTable Table, Item Item, FileGroup File, Place Place);
 

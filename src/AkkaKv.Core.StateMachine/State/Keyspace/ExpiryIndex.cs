@@ -6,25 +6,17 @@ namespace AkkaKv.Core.State;
 /// A four-ary min-heap of the keys that have an expiry or expiring fields. Every item stores its position in the heap, so an overwritten
 /// item is removed immediately and no stale entries accumulate. Used on the replica's thread only.
 /// </summary>
-/// <remarks>
-/// A key whose expiry is postponed, as that of a session is with every use, keeps its position. The heap is ordered by a lower bound of
-/// each key's time: the time at which it was due when it last moved. The key moves only once a search reaches that bound. Followers do not
-/// search, so a new leader first works off their postponed keys.
-/// </remarks>
 internal sealed class ExpiryIndex(SlabHeap items)
 {
     private const int Arity = 4;
     private const long Year2100Seconds = 4_102_444_800; // Caps each expiry so that their sum fits in 64 bits.
 
-    /// <summary>The most postponed keys that one search moves. Requests wait meanwhile.</summary>
-    private const int MovesPerSearchMax = 1024;
-
-    private readonly SlabArray<Node> _heap = new(blockLength: 1);
+    private readonly SlabArray<BlockAddress> _heap = new(blockLength: 1);
 
     /// <summary>The sum of the key expiries, in Unix seconds.</summary>
     private long _seconds;
 
-    /// <summary>The earliest bound in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
+    /// <summary>The earliest expiry in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
     public long Soonest { get; private set; } = Item.NoExpiry;
 
     /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
@@ -57,25 +49,18 @@ internal sealed class ExpiryIndex(SlabHeap items)
         CountKey(change.New, +1);
         if (oldDue == Item.NoExpiry)
         {
-            SiftUp(new Node(change.New.Address), due, _heap.Add());
+            SiftUp(change.New.Address, due, _heap.Add());
             return;
         }
 
         var position = items.ExpiryPositionOf(change.Old.Address);
-        Invariant.Holds(At(position).Address == change.Old.Address);
-        var bound = oldDue - At(position).Postponement;
-        if (due == Item.NoExpiry) Remove(position, bound);
-        else if (due < bound) SiftUp(new Node(change.New.Address), due, position);
-        else if (unchecked((ulong)(due - bound)) > Node.PostponementMax) SiftDown(new Node(change.New.Address), due, position);
-        else SetAt(new Node(change.New.Address, due - bound), bound, position);
+        Invariant.Holds(At(position) == change.Old.Address);
+        if (due == Item.NoExpiry) Remove(position, oldDue);
+        else Replace(position, oldDue, change.New.Address, due);
     }
 
     /// <summary>Follows a record that has been copied to another address.</summary>
-    public void OnMoved(BlockAddress address)
-    {
-        ref var node = ref At(items.ExpiryPositionOf(address));
-        node = new Node(address, node.Postponement);
-    }
+    public void OnMoved(BlockAddress address) => At(items.ExpiryPositionOf(address)) = address;
 
     /// <summary>Prefetches the node of a record into the CPU cache, if it has one.</summary>
     public void Prefetch(BlockAddress address)
@@ -85,27 +70,23 @@ internal sealed class ExpiryIndex(SlabHeap items)
 
     /// <summary>
     /// Appends the addresses of up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without
-    /// removing them from the index. Behind very many postponed keys, some are found only by the next calls.
+    /// removing them from the index.
     /// </summary>
     public void Collect(long now, int max, List<BlockAddress> into)
     {
         if (Soonest > now || max <= 0) return;
 
-        // No child has an earlier bound than its parent, so a breadth-first search only needs to descend below expired items.
-        var (queue, moves) = (new Queue<int>(), 0);
+        // Children never expire before their parent, so a breadth-first search only needs to descend below expired items.
+        var queue = new Queue<int>();
         queue.Enqueue(0);
         while (max > 0 && queue.TryDequeue(out var index))
         {
-            // A move changes only the nodes below this one, which the search has not reached.
-            for (; At(index).Postponement > 0 && BoundAt(index) <= now && moves < MovesPerSearchMax; moves++)
-                SiftDown(new Node(At(index).Address), items.DueAt(At(index).Address), index);
-            if (items.DueAt(At(index).Address) > now) continue;
-            into.Add(At(index).Address);
+            into.Add(At(index));
             max--;
             var first = (index * Arity) + 1;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (BoundAt(child) <= now) queue.Enqueue(child);
+                if (DueAt(child) <= now) queue.Enqueue(child);
             }
         }
     }
@@ -120,13 +101,13 @@ internal sealed class ExpiryIndex(SlabHeap items)
         for (var i = 0; i < count; i++)
         {
             var (begin, end) = (i * (long)_heap.Count / count, (i + 1) * (long)_heap.Count / count);
-            into.Add(At((int)(begin + random.NextBelow(end - begin))).Address);
+            into.Add(At((int)(begin + random.NextBelow(end - begin))));
         }
     }
 
-    private ref Node At(int index) => ref _heap[index][0];
+    private ref BlockAddress At(int index) => ref _heap[index][0];
 
-    private long BoundAt(int index) => items.DueAt(At(index).Address) - At(index).Postponement;
+    private long DueAt(int index) => items.DueAt(At(index));
 
     private void CountKey(in KeyVersion key, int sign)
     {
@@ -143,68 +124,59 @@ internal sealed class ExpiryIndex(SlabHeap items)
     }
 
     /// <summary>The last node of the heap takes the place of the removed one.</summary>
-    private void Remove(int index, long removedBound)
+    private void Remove(int index, long removedDue)
     {
         var last = At(_heap.Count - 1);
         _heap.RemoveLast();
         if (_heap.Count == 0) Soonest = Item.NoExpiry;
-        if (index == _heap.Count) return;
-        var due = items.DueAt(last.Address);
-        if (due < removedBound) SiftUp(new Node(last.Address), due, index);
-        else SiftDown(new Node(last.Address), due, index);
+        if (index < _heap.Count) Replace(index, removedDue, last, items.DueAt(last));
     }
 
-    private void SiftUp(Node node, long bound, int index)
+    /// <summary>Three quarters of the nodes have no children, so a later expiry usually moves nothing.</summary>
+    private void Replace(int index, long oldDue, BlockAddress address, long due)
+    {
+        if (due < oldDue) SiftUp(address, due, index);
+        else if (due > oldDue) SiftDown(address, due, index);
+        else SetAt(address, due, index);
+    }
+
+    private void SiftUp(BlockAddress address, long due, int index)
     {
         while (index > 0)
         {
             var parent = (index - 1) / Arity;
-            var parentBound = BoundAt(parent);
-            if (parentBound <= bound) break;
-            SetAt(At(parent), parentBound, index);
+            var parentDue = DueAt(parent);
+            if (parentDue <= due) break;
+            SetAt(At(parent), parentDue, index);
             index = parent;
         }
 
-        SetAt(node, bound, index);
+        SetAt(address, due, index);
     }
 
-    private void SiftDown(Node node, long bound, int index)
+    private void SiftDown(BlockAddress address, long due, int index)
     {
         while (true)
         {
             var first = (index * Arity) + 1;
-            var (soonest, soonestBound) = (-1, bound);
+            var (soonest, soonestDue) = (-1, due);
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (BoundAt(child) is var childBound && childBound < soonestBound) (soonest, soonestBound) = (child, childBound);
+                if (DueAt(child) is var childDue && childDue < soonestDue) (soonest, soonestDue) = (child, childDue);
             }
 
             if (soonest < 0) break;
-            SetAt(At(soonest), soonestBound, index);
+            SetAt(At(soonest), soonestDue, index);
             index = soonest;
         }
 
-        SetAt(node, bound, index);
+        SetAt(address, due, index);
     }
 
-    private void SetAt(Node node, long bound, int index)
+    private void SetAt(BlockAddress address, long due, int index)
     {
-        At(index) = node;
-        items.ExpiryPositionOf(node.Address) = index;
-        if (index == 0) Soonest = bound;
-    }
-
-    /// <summary>A key in the heap. The distance from its bound takes only the bits that its address leaves free.</summary>
-    private readonly struct Node(BlockAddress address, long postponement = 0)
-    {
-        /// <summary>More than four hours. A key that is postponed further moves at once.</summary>
-        public const long PostponementMax = (1L << (64 - BlockAddress.BitCount)) - 1;
-
-        private readonly long _bits = address.Bits | (postponement << BlockAddress.BitCount);
-
-        public BlockAddress Address => new(_bits & ((1L << BlockAddress.BitCount) - 1));
-
-        /// <summary>The milliseconds by which the key is due after its bound.</summary>
-        public long Postponement => _bits >>> BlockAddress.BitCount;
+        At(index) = address;
+        items.ExpiryPositionOf(address) = index;
+        if (index == 0) Soonest = due;
     }
 }

@@ -35,7 +35,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     /// <summary>The number of items.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The number of times that an item has left the partition. It advances before the item's block can be reused.</summary>
+    /// <summary>Advances before the block of an item that has left can be reused. It is odd while a record is overwritten.</summary>
     public int Changes => Volatile.Read(ref _changes);
 
     /// <summary>The length of a new array, which is half full after one more insertion.</summary>
@@ -130,11 +130,20 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
     /// <summary>Returns true if a key with this hash has this address.</summary>
     public bool Contains(ulong hash, BlockAddress address) => _cells.AsSpan().Contains(CellOf(hash, address));
 
-    /// <summary>Gives a key another address, or the same one after a change in place.</summary>
+    /// <summary>Writes the header and the start of the value of a record that stays in its block.</summary>
+    public void Overwrite(RecordItem item, ReadOnlySpan<byte> start)
+    {
+        CountChange(1);
+        heap.WriteHeader(item.Location.Address, item.Record.Header);
+        start.CopyTo(item.Record.Value);
+        CountChange(1);
+    }
+
+    /// <summary>Gives a key another address.</summary>
     public void Replace(ulong hash, BlockAddress old, BlockAddress address)
     {
         Volatile.Write(ref _cells[IndexOf(hash, old)], CellOf(hash, address));
-        CountChange();
+        CountChange(2);
     }
 
     /// <summary>Adds a key that is absent.</summary>
@@ -171,7 +180,7 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
             while (cells[i] == Tombstone);
         }
 
-        CountChange();
+        CountChange(2);
         if (cells.Length > NewCapacity + (NewCapacity / SurplusDivisor) + CapacityMin) Rebuild();
     }
 
@@ -205,9 +214,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
         return stamp.IsCurrent ? view.As(access) : null; // A copy needs a header that is right.
     }
 
-    private void CountChange()
+    private void CountChange(int steps)
     {
-        Volatile.Write(ref _changes, _changes + 1);
+        Volatile.Write(ref _changes, _changes + steps);
         Volatile.WriteBarrier(); // The reuse of the block must not be reordered before the increment.
     }
 
@@ -245,9 +254,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
 internal readonly struct PartitionStamp(KeyPartition partition)
 {
     private readonly KeyPartition? _partition = partition;
-    private readonly int _changes = partition.Changes;
+    private readonly int _changes = partition.Changes & ~1;
 
-    /// <summary>True if no item has left the partition since the stamp was taken.</summary>
+    /// <summary>True if no item of the partition has left or has been overwritten since the stamp was taken.</summary>
     public bool IsCurrent
     {
         get

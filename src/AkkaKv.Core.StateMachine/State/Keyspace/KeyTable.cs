@@ -19,6 +19,7 @@ namespace AkkaKv.Core.State;
 /// <item>
 /// The writer changes a cell, then counts the change in the partition, and only then reuses the block that the cell named. A reader takes
 /// a <see cref="PartitionStamp"/> before it loads a cell. If the stamp is current after it has read the block, the block was not reused.
+/// Nor was it overwritten: the count is odd meanwhile, and such a stamp is never current.
 /// </item>
 /// <item>
 /// A key never moves within a cell array, and a removal never empties a cell on the probe path of another key. A key that is present
@@ -168,8 +169,9 @@ internal sealed class KeyTable
     /// the old block. If both have the same block, its header is written here, once the old version has been preserved.
     /// </summary>
     /// <param name="loadedFrom">The place of a key that is being loaded from a file.</param>
+    /// <param name="start">The first bytes of the value, which are written together with the header of such a block.</param>
     /// <returns>The place that the old item had.</returns>
-    public Place Link(Item? old, Item item, Place loadedFrom = default)
+    public Place Link(Item? old, Item item, Place loadedFrom = default, ReadOnlySpan<byte> start = default)
     {
         var change = new TableChange(old, item);
         var place = Account(change, old, item, loadedFrom);
@@ -183,8 +185,8 @@ internal sealed class KeyTable
 
         if (old is not null)
         {
-            if (change.Old.Address == address) Heap.WriteHeader(address, ((RecordItem)item).Record.Header);
-            partition.Replace(change.Hash, change.Old.Address, address);
+            if (change.Old.Address == address) partition.Overwrite((RecordItem)item, start);
+            else partition.Replace(change.Hash, change.Old.Address, address);
             return place;
         }
 

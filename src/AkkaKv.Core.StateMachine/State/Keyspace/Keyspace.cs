@@ -70,7 +70,7 @@ internal sealed class Keyspace(int number, Databases owner)
         var header = RecordHeader.OfString(target.Key.Length, value, version, expireAt);
         if (header.Fits)
         {
-            value.CopyTo(LinkString(target, header));
+            LinkString(target, header, value);
         }
         else if (array is null && target.Item?.ExpireAt == expireAt && target.Item.IsLock == header.IsLock
             && TryOverwrite(target.Item, value.Length, version, out var bytes))
@@ -150,7 +150,7 @@ internal sealed class Keyspace(int number, Databases owner)
     {
         var expireAt = target.Item?.ExpireAt ?? Item.NoExpiry;
         var header = new RecordHeader(ItemType.String, version, expireAt, target.Key.Length, length);
-        return header.Fits ? EditRecord(target, header) : EditLongString(target, header);
+        return header.Fits ? LinkString(target, header, target.Item is { } old ? old.Value : []) : EditLongString(target, header);
     }
 
     /// <summary>Stores an edited value again if it was or has become a lock, so that <see cref="Item.IsLock"/> follows its bytes.</summary>
@@ -223,13 +223,13 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Enters an item that is already stored in the table's heap, in place of <paramref name="old"/>.</summary>
-    /// <param name="loadedFrom">The place of a key that is being loaded from a file.</param>
-    public void Link(Item? old, Item item, in Lineage lineage = default, Place loadedFrom = default)
+    /// <inheritdoc cref="KeyTable.Link" path="/param"/>
+    public void Link(Item? old, Item item, in Lineage lineage = default, Place loadedFrom = default, ReadOnlySpan<byte> start = default)
     {
         var table = Table;
         item.Usage = old?.Usage ?? Usage.New(Clock);
         table.Heap.SetUsage(item.Location.Address, item.Usage);
-        var place = table.Link(old, item, loadedFrom);
+        var place = table.Link(old, item, loadedFrom, start);
         owner.Observers.OnWrite(number, old, item);
         _undoLog.Record(this, old, place, item, lineage);
     }
@@ -271,21 +271,16 @@ internal sealed class Keyspace(int number, Databases owner)
         return true;
     }
 
-    private Span<byte> EditRecord(scoped in WriteTarget target, scoped in RecordHeader header)
-    {
-        var old = target.Item is { } item ? item.Value : default;
-        var value = LinkString(target, header);
-        if (!old.Overlaps(value)) old.CopyTo(value);
-        value[old.Length..].Clear();
-        return value;
-    }
-
-    /// <summary>Makes a key a string record, and returns its value for the caller to fill. Readers tolerate a torn string.</summary>
-    private Span<byte> LinkString(scoped in WriteTarget target, scoped in RecordHeader header)
+    /// <summary>Makes a key a string record, and returns its value.</summary>
+    /// <param name="start">The whole value, or the old one. Zeros follow it.</param>
+    private Span<byte> LinkString(scoped in WriteTarget target, scoped in RecordHeader header, scoped ReadOnlySpan<byte> start)
     {
         var item = NextRecord(target, header, mayReuseBlock: target.Item?.Type == ItemType.String);
-        Link(target.Item, item);
-        return item.Record.Value;
+        var value = item.Record.Value;
+        value[start.Length..].Clear();
+        if (!item.IsSameAs(target.Item)) start.CopyTo(value);
+        Link(target.Item, item, start: start);
+        return value;
     }
 
     /// <summary>Returns the view of a key's next record. It stays in its block if it fits and nothing needs the old one.</summary>
