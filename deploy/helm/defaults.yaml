@@ -22,6 +22,8 @@ resources.requests.memory: 1Gi
 resources.limits.memory: 1Gi
 clusterDomain: cluster.local
 backup.target: ""
+backup.continuous: false
+backup.retain: 7d
 backup.keep: 7
 backup.existingSecret: ""
 backup.caSecret: ""

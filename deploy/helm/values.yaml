@@ -146,10 +146,16 @@ scale:
     requests: { cpu: 100m, memory: 128Mi }
     limits: { memory: 512Mi }
 
-# A CronJob that backs up all shards to S3.
+# Backups of all shards to S3.
 backup:
-  # Such as s3://bucket/prefix/, with the final slash. Empty for no CronJob.
+  # Such as s3://bucket/prefix/, with the final slash. Empty for no backups.
   # target: ""
+
+  # Whether a Deployment archives every write. Otherwise a CronJob takes backups by schedule and keep.
+  # continuous: false
+
+  # How far back a continuous backup reaches.
+  # retain: 7d
 
   # In UTC.
   schedule: "0 2 * * *"
@@ -174,10 +180,12 @@ backup:
     limits: { memory: 1Gi }
 
 # The CronJob NAME-restore, which never runs by itself: it is a template for `kubectl create job`. It has the credentials, variables,
-# deadline and resources of backup.
+# deadline and resources of backup. With backup.continuous, it has the resources of a server.
 restore:
-  # A backup in S3, or a prefix with a final slash for the newest one there. Empty for no template.
+  # A backup in S3, or a prefix with a final slash for the newest data there. Empty for no template.
   source: ""
+  # The time to return to with a continuous backup, such as "2030-01-31T14:29:59Z".
+  until: ""
   # Whether to replace existing keys. Otherwise the store must have none.
   force: false
   # Whether to replace the users with those of the backup.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using AkkaKv.Faults.Tests.Archives;
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Membership;
@@ -21,7 +22,18 @@ const string usage = """
       Grows a store to three shards and shrinks it to two, under load and leader kills. KEYS is at least 12000.
       If a release is given, it writes the keys and is then upgraded.
       The command runs alongside, with shard 0's client ports in AKKAKV_NODES. It must exit with 0 after SIGINT.
+    usage: AkkaKv.Faults.Tests archive RELEASE-BUILD-DIRECTORY
+      Archives a store through an upgrade from a release with shards, leader kills, a restore and slot moves, and checks recovery points.
     """;
+
+if (args is ["archive", var archived])
+{
+    return await TestScope.RunProgramAsync("archive", async () =>
+    {
+        using var journey = new ArchiveJourney(archived, Console.WriteLine);
+        await journey.RunAsync();
+    });
+}
 
 if (args is ["membership", .. { Length: <= 1 } release])
 {

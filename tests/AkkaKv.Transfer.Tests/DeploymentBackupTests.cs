@@ -87,8 +87,8 @@ public sealed class DeploymentBackupTests
         Assert.Empty(Directory.GetFiles(folder.At("")));
     }
 
-    private static void AssertInvalid(byte[] backup, string reason) =>
-        Assert.Matches($"^file is not a valid backup: .*{reason}", Assert.Throws<IOException>(() => Read(backup, onItem: null)).Message);
+    private static void AssertInvalid(byte[] backup, string reason) => Assert.Matches(
+        $"^file is not a valid backup: .*{reason}", Assert.Throws<InvalidBackupException>(() => Read(backup, onItem: null)).Message);
 
     private static BackupContent Read(byte[] backup, BackupFile.TimedItemSink? onItem)
     {

@@ -24,6 +24,11 @@ done
 refused "maxData" "${template[@]}" --set tiering.enabled=true,tiering.maxData=20
 refused "size" "${template[@]}" --set storage.size=20
 
+render --set backup.target=s3://b/,backup.continuous=true,backup.retain=2d,restore.source=s3://b/,resources.limits.memory=3Gi
+expect "continuous backup" "Deployment Always" "$(fields '{.kind} {..restartPolicy} {.metadata.name}' | sed -n 's/ akkakv-backup$//p')"
+rendered --retain=2d
+expect "memory for a replay" 3Gi "$(fields '{.spec.jobTemplate..limits.memory} {.metadata.name}' | sed -n 's/ akkakv-restore$//p')"
+
 alerts=$(grep -c 'alert:' "$root/deploy/alerts.yaml")
 render --set prometheusRule.enabled=true,podMonitor.enabled=true,podMonitor.labels.release=metrics,backup.target=s3://b/
 expect "alert rules" "$alerts" "$(grep -c 'alert:' helm.out)"

@@ -1,4 +1,5 @@
-# Upgrades a release of the chart 0.3.0 to declared users and backups, and restores one. It needs kubelet.py and SeaweedFS.
+# Upgrades a release of the chart 0.3.0 to declared users and backups, restores one, and then a continuous one.
+# It needs kubelet.py and SeaweedFS.
 mkdir weed
 echo '{"identities": [{"name": "job", "credentials": [{"accessKey": "job", "secretKey": "secret"}], "actions": ["Admin"]}]}' >s3.json
 start weed weed server -dir=weed -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=32 \
@@ -33,6 +34,20 @@ kube delete job restore >/dev/null
 upgrade restore.users=true
 must release rollback akkakv "${patiently[@]}"
 expect "a write after the restore" later "$(ask GET key)"
+
+# The Deployment takes the place of the CronJob, and continues its series.
+upgrade backup.continuous=true
+expect "SET" OK "$(ask SET key archived)"
+sleep 2
+before=$(date -u +%FT%TZ)
+sleep 2
+expect "SET" OK "$(ask SET key mistake)"
+is_archived() { [ "$(ask BACKUP RECORD 1)" -gt "$(date -d "$before" +%s)000" ]; }
+eventually is_archived
+upgrade "restore.until=$before"
+expect "the restore to a time" Complete "$(run_job restore)"
+expect "the value at that time" archived "$(ask GET key)"
+kube delete job restore >/dev/null
 uninstall
 delete_claims
 kube delete secret akkakv-{auth,tls} >/dev/null

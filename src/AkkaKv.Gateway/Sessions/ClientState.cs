@@ -138,6 +138,9 @@ internal sealed class ClientState(
     /// <summary>The verdict that the current command, such as SCRIPT KILL, waits for; null if there is none.</summary>
     public ReplicaVerdict? Verdict { get; set; }
 
+    /// <summary>The read that BACKUP POSITION waits for; null if there is none.</summary>
+    public Backups.PositionRead? PositionRead { get; set; }
+
     /// <summary>
     /// True for a subscribed RESP2 client. RESP2 cannot distinguish messages from replies, so such a client may send only a few commands.
     /// </summary>

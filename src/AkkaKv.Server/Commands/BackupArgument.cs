@@ -8,7 +8,7 @@ namespace AkkaKv.Server.Commands;
 internal static class BackupArgument
 {
     /// <summary>Completes the description of an argument that is read.</summary>
-    public const string SourceHelp = "a file or s3://BUCKET/KEY; with a trailing slash, the newest of a series";
+    public const string SourceHelp = "a file or s3://BUCKET/KEY; with a trailing slash, the newest data of a series";
 
     /// <exception cref="ConfigurationProblemException">The address, or a setting for S3, is invalid.</exception>
     /// <exception cref="IOException">A directory is named like a file.</exception>
@@ -24,9 +24,13 @@ internal static class BackupArgument
             : local;
     }
 
-    /// <summary>Returns the backup to read, which is the newest if the text names a series.</summary>
+    /// <inheritdoc cref="ArchiveRecovery.Resolve"/>
+    public static BackupLocation FindSource(string text, TextWriter output, string? until = null) =>
+        ArchiveRecovery.Resolve(Parse(text), until, output);
+
+    /// <summary>Returns the backup that the text names, or the newest of its series, without the archived log.</summary>
     /// <exception cref="IOException">The series cannot be listed, or has no newest backup.</exception>
-    public static BackupLocation FindSource(string text, TextWriter output)
+    public static BackupLocation FindNewest(string text, TextWriter output)
     {
         if (Parse(text) is var location && !location.IsSeries)
             return location;

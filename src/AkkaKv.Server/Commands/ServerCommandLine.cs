@@ -167,10 +167,11 @@ internal static class ServerCommandLine
     {
         var (servers, force, ignoreClock) = (new ServersOption(), Force(), IgnoreClock());
         var file = FileArgument($"The backup: - for standard input, or {BackupArgument.SourceHelp}.");
+        var until = BackupCommandLine.Until("Replay the log that `backup --follow` has archived");
         var users = Flag("--users", "Replace the users with those of the backup. This can revive revoked passwords.");
         var command = new Command("restore", "Replaces the data of a running cluster with that of a backup, all or nothing.")
         {
-            file, force, users, ignoreClock,
+            file, until, force, users, ignoreClock,
         };
         command.SetAction(parsed =>
         {
@@ -178,7 +179,7 @@ internal static class ServerCommandLine
             {
                 IgnoresClock = parsed.GetValue(ignoreClock),
             };
-            restore.Run(BackupArgument.FindSource(parsed.GetValue(file)!, Console.Out));
+            restore.Run(BackupArgument.FindSource(parsed.GetValue(file)!, Console.Out, parsed.GetValue(until)));
         });
         return servers.AddTo(command);
     }

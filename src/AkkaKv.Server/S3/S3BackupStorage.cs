@@ -37,11 +37,34 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
         return (content, length);
     }
 
+    public void Put(string path, ArraySegment<byte> content)
+    {
+        var (address, sentBytes) = (S3Address.Parse(path), 0L);
+        s3.Run($"write {path}", SendAsync, CancellationToken.None, progress: () => Volatile.Read(ref sentBytes));
+
+        async Task<PutObjectResponse> SendAsync(CancellationToken cancellation)
+        {
+            using var stream = new MemoryStream(content.Array!, content.Offset, content.Count, writable: false);
+            var request = new PutObjectRequest
+            {
+                BucketName = address.Bucket,
+                Key = address.Key,
+                InputStream = stream,
+                MD5Digest = S3Upload.DigestOf(content),
+                UseChunkEncoding = false,
+            };
+            request.StreamTransferProgress += (_, progress) => Volatile.Write(ref sentBytes, progress.TransferredBytes);
+            return await s3.Client.PutObjectAsync(request, cancellation).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Leaves out archived objects, which cannot be read.</summary>
-    public IEnumerable<string> List(string directory)
+    public IEnumerable<string> List(string directory, string? after = null)
     {
         var address = S3Address.Parse(directory);
         var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = address.Key, Delimiter = "/" };
+        if (!string.IsNullOrEmpty(after))
+            request.StartAfter = address.Key + after;
         do
         {
             var page = s3.Run($"list {directory}", token => s3.Client.ListObjectsV2Async(request, token), CancellationToken.None);

@@ -59,6 +59,9 @@ internal sealed class S3Upload : IDisposable
     public static int BytesOfPart(int number, int firstPartBytes) =>
         firstPartBytes << (number <= EqualParts ? 0 : 1 + ((number - EqualParts - 1) / PartsPerDoubling));
 
+    [SuppressMessage("Security", "CA5351", Justification = "Content-MD5 is the one checksum that all services know.")]
+    public static string DigestOf(ReadOnlySpan<byte> content) => BoundedText.Base64(MD5.HashData(content), MD5.HashSizeInBytes);
+
     public void Write(ReadOnlySpan<byte> bytes)
     {
         // A server abandons a backup that is not read for a while, so a slow link must cause many short pauses instead of one per part.
@@ -152,7 +155,6 @@ internal sealed class S3Upload : IDisposable
 
     private long SentBytes() => Volatile.Read(ref _sentBytes);
 
-    [SuppressMessage("Security", "CA5351", Justification = "Content-MD5 is the one checksum that all services know.")]
     private async Task<UploadPartResponse> SendAsync(int number, ArraySegment<byte> part, CancellationToken cancellation)
     {
         using var content = new MemoryStream(part.Array!, 0, part.Count, writable: false);
@@ -163,7 +165,7 @@ internal sealed class S3Upload : IDisposable
             UploadId = _id,
             PartNumber = number,
             InputStream = content,
-            MD5Digest = BoundedText.Base64(MD5.HashData(part), MD5.HashSizeInBytes),
+            MD5Digest = DigestOf(part),
             UseChunkEncoding = false,
         };
         request.StreamTransferProgress += (_, progress) => Volatile.Write(ref _sentBytes, progress.TransferredBytes);

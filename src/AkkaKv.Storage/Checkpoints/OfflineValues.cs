@@ -9,12 +9,13 @@ namespace AkkaKv.Storage.Checkpoints;
 /// Keeps the values of a stopped server out of memory. Those of its checkpoint stay in its data files. With tiering, those from a backup or
 /// from the log move to a temporary file when they fill the heap. The data directory is only read.
 /// </summary>
-internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
+/// <param name="files">The data directory; null if there is none.</param>
+internal sealed class OfflineValues(IFileSystem? files) : IDataFiles, IDisposable
 {
     /// <summary>The temporary file is addressed in parts of about this size, because the offset of a value has 31 bits.</summary>
     private const int PartBytes = 1 << 30;
 
-    private readonly DataFileDirectory _directory = new(files, new DiskReserve(files));
+    private readonly DataFileDirectory? _directory = files is null ? null : new(files, new DiskReserve(files));
     private readonly ArrayBufferWriter<byte> _encoded = new();
     private FileStream? _temporary;
     private long _length;
@@ -83,7 +84,7 @@ internal sealed class OfflineValues(IFileSystem files) : IDataFiles, IDisposable
     public void Read(DataFileId id, long offset, Span<byte> destination, bool isRetry)
     {
         if (id.Checkpoint == LogIndex.End) RandomAccess.Read(_temporary!.SafeFileHandle, destination, (long)id.Hash + offset);
-        else _directory.Read(id, offset, destination, isRetry);
+        else _directory!.Read(id, offset, destination, isRetry);
     }
 
     public void Dispose() => _temporary?.Dispose();

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using AkkaKv.Core;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Transfer;
@@ -11,6 +10,7 @@ namespace AkkaKv.Transfer;
 internal static class BackupFile
 {
     private const int ReadBytes = 1024 * 1024;
+    private const int HeadChunkBytes = 16 * 1024;
 
     /// <summary>Receives the next bytes of a backup.</summary>
     public delegate void ChunkSink(ReadOnlySpan<byte> bytes);
@@ -50,19 +50,35 @@ internal static class BackupFile
         }
     }
 
-    /// <summary>Reads only the id of the store, or of a deployment's first shard. Returns null if the file is not a backup.</summary>
-    public static ClusterId? ReadStoreId(BackupLocation backup)
+    /// <summary>Reads only the beginning of each part, and the length of the backup.</summary>
+    /// <exception cref="InvalidBackupException">The file is no backup.</exception>
+    public static (List<SnapshotHead> Heads, long Length) ReadHeads(BackupLocation backup)
     {
-        const int IdOffset = SnapshotFormat.PreambleBytes + SnapshotFormat.BlockHeaderBytes;
-        const int IdEnd = IdOffset + 16;
-
         using var content = backup.Open();
-        Span<byte> start = stackalloc byte[DeploymentBackupFormat.FirstPartOffset + IdEnd];
-        if (content.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) < start.Length)
-            return null;
-        if (DeploymentBackupFormat.IsPreamble(start[..SnapshotFormat.PreambleBytes], out _))
-            start = start[DeploymentBackupFormat.FirstPartOffset..];
-        return start.StartsWith(SnapshotFormat.Magic) ? new ClusterId(new Guid(start[IdOffset..IdEnd], bigEndian: true)) : null;
+        var buffer = new byte[HeadChunkBytes];
+        return Translate(backup.Path, () =>
+        {
+            var length = content.ReadAtLeast(buffer.AsSpan(0, SnapshotFormat.PreambleBytes), SnapshotFormat.PreambleBytes);
+            var isDeployment = DeploymentBackupFormat.IsPreamble(buffer.AsSpan(0, length), out _);
+            var parts = isDeployment ? DeploymentBackupFormat.ReadPartCount(content) : 1;
+            var readers = Enumerable.Range(0, parts).Select(static _ => new SnapshotReader(loadsItems: false)).ToList();
+            foreach (var (part, chunk) in isDeployment ? DeploymentBackupFormat.ReadFrames(content, parts, buffer) : Chunks(length))
+            {
+                // What follows the first block may need a later release.
+                for (var i = 0; i < chunk.Length && readers[part].Head is null; i++)
+                    readers[part].Append(chunk.Span.Slice(i, 1));
+                if (readers.TrueForAll(static reader => reader.Head is not null))
+                    return (readers.ConvertAll(static reader => reader.Head!), content.Length);
+            }
+
+            throw new EndOfStreamException();
+        });
+
+        IEnumerable<(int, ReadOnlyMemory<byte>)> Chunks(int length)
+        {
+            for (; length > 0; length = content.Read(buffer))
+                yield return (0, buffer.AsMemory(0, length));
+        }
     }
 
     /// <summary>Passes a new backup on to a sink, and verifies it meanwhile on another thread.</summary>
@@ -103,9 +119,8 @@ internal static class BackupFile
             : content;
     }
 
-    private static BackupContent Read(string file, Stream content, Func<int, SnapshotReader> createReader, ProgressReporter? progress)
-    {
-        try
+    private static BackupContent Read(string file, Stream content, Func<int, SnapshotReader> createReader, ProgressReporter? progress) =>
+        Translate(file, () =>
         {
             var buffer = new byte[ReadBytes];
             var preamble = buffer.AsSpan(0, SnapshotFormat.PreambleBytes);
@@ -121,12 +136,22 @@ internal static class BackupFile
             }
 
             return new BackupContent([reader.Complete()], reader.HasKeys);
+        });
+
+    private static T Translate<T>(string file, Func<T> read)
+    {
+        try
+        {
+            return read();
         }
         catch (Exception damage) when (damage is SnapshotDamagedException or InvalidDataException or EndOfStreamException)
         {
             var reason = damage is EndOfStreamException ? "it ends too early" : damage.Message;
             var name = file == StandardStreams.FileName ? "Standard input" : file;
-            throw new IOException($"{name} is not a valid backup: {reason}", damage);
+            throw new InvalidBackupException($"{name} is not a valid backup: {reason}", damage);
         }
     }
 }
+
+/// <summary>A file of a series could be read, but is damaged or something else. Trying again does not help.</summary>
+internal sealed class InvalidBackupException(string message, Exception? cause = null) : IOException(message, cause);

@@ -15,11 +15,10 @@ internal static class BackupRecorder
     /// <summary>Records the time in each shard that the backup holds. A failure is only reported, because the backup is good.</summary>
     public static void Record(ImmutableArray<ServerAddress> servers, BackupContent content, DateTimeOffset time, TextWriter output)
     {
-        var command = Arg.Command("BACKUP", "RECORD", time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture));
         var shards = DeploymentDiscovery.Discover(servers).Shards;
         foreach (var shard in shards.Where(shard => content.HasAllSlots || content.Parts.Any(part => part.Shard?.Id == shard.Id)))
         {
-            if (Submit(shard, command) is not { } problem)
+            if (Submit(shard, time.ToUnixTimeMilliseconds()) is not { } problem)
                 continue;
             var where = shards.Length > 1 ? $" in shard {shard.Id}" : "";
             output.WriteLine($"The time of the backup was not recorded{where}, so akkakv_last_backup_timestamp_seconds lags: {problem}");
@@ -27,8 +26,10 @@ internal static class BackupRecorder
     }
 
     /// <summary>Returns why the command has failed; null if it has succeeded.</summary>
-    private static string? Submit(MappedShard shard, IReadOnlyList<ReadOnlyMemory<byte>> command)
+    /// <param name="time">In Unix milliseconds.</param>
+    public static string? Submit(MappedShard shard, long time)
     {
+        var command = Arg.Command("BACKUP", "RECORD", time.ToString(CultureInfo.InvariantCulture));
         using var servers = new ServerRotation(shard.Servers) { ReplyTimeout = ReplyTimeout };
         try
         {

@@ -11,7 +11,18 @@ internal sealed class BackupSeries(BackupLocation directory)
     /// <summary>How far the clock of the machine that takes the backups may be ahead of that of the machine that reads them.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromHours(1);
 
-    public BackupLocation At(DateTimeOffset time) => Named(time.UtcDateTime.ToString(NameFormat, CultureInfo.InvariantCulture));
+    public BackupLocation Directory => directory;
+
+    /// <summary>Returns the series whose directory has a file.</summary>
+    public static BackupSeries Around(BackupLocation file) =>
+        new(new BackupLocation(file.Storage, file.Path[..^Path.GetFileName(file.Path).Length] is { Length: > 0 } path ? path : "./"));
+
+    /// <summary>Returns the time in the name of a backup, in Unix milliseconds; null for any other name.</summary>
+    public static long? TimeIn(string name) =>
+        DateTimeOffset.TryParseExact(name, NameFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        && time.ToString(NameFormat, CultureInfo.InvariantCulture) == name ? time.ToUnixTimeMilliseconds() : null;
+
+    public BackupLocation At(DateTimeOffset time) => directory.Child(time.UtcDateTime.ToString(NameFormat, CultureInfo.InvariantCulture));
 
     /// <exception cref="IOException">The series cannot be listed, is empty, or has a name from a wrong clock.</exception>
     public BackupLocation FindNewest(DateTimeOffset now)
@@ -51,10 +62,14 @@ internal sealed class BackupSeries(BackupLocation directory)
             {
                 if (IsLater(backup, verified))
                     output.WriteLine($"Kept {backup}, which has a later time than the new backup.");
-                else if (BackupFile.ReadStoreId(backup) == content.Parts[0].Cluster)
+                else if (BackupFile.ReadHeads(backup).Heads[0].Cluster == content.Parts[0].Cluster)
                     own.Add(backup);
                 else
                     foreign++;
+            }
+            catch (InvalidBackupException)
+            {
+                foreign++;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -73,14 +88,9 @@ internal sealed class BackupSeries(BackupLocation directory)
             output.WriteLine($"Kept {foreign} more with the names of backups, which are not backups of this store.");
     }
 
+    /// <exception cref="IOException">The series cannot be listed.</exception>
+    public List<BackupLocation> NewestFirst() =>
+        [.. directory.Storage.List(directory.Path).Where(static name => TimeIn(name) is not null).Reverse().Select(directory.Child)];
+
     private static bool IsLater(BackupLocation backup, BackupLocation other) => string.CompareOrdinal(backup.Path, other.Path) > 0;
-
-    private static bool IsName(string name) =>
-        DateTime.TryParseExact(name, NameFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
-        && time.ToString(NameFormat, CultureInfo.InvariantCulture) == name;
-
-    private List<BackupLocation> NewestFirst() =>
-        [.. directory.Storage.List(directory.Path).Where(IsName).OrderDescending(StringComparer.Ordinal).Select(Named)];
-
-    private BackupLocation Named(string name) => directory with { Path = directory.Path + name };
 }

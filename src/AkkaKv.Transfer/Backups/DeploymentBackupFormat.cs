@@ -16,9 +16,6 @@ namespace AkkaKv.Transfer;
 /// </summary>
 internal static class DeploymentBackupFormat
 {
-    /// <summary>Where the snapshot of the first part begins: after the header and that of the first frame.</summary>
-    public const int FirstPartOffset = SnapshotFormat.PreambleBytes + (3 * sizeof(int));
-
     /// <summary>Far above <see cref="SnapshotFormat.Version"/>, with which it shares its position.</summary>
     private const int Version = 1001;
     private const int PartialVersion = 1002;
@@ -40,6 +37,8 @@ internal static class DeploymentBackupFormat
 
     public static void WriteFrame(BackupFile.ChunkSink sink, int part, ReadOnlySpan<byte> bytes)
     {
+        if (bytes.IsEmpty)
+            return;
         WriteInt32(sink, part);
         WriteInt32(sink, bytes.Length);
         sink(bytes);
@@ -52,9 +51,27 @@ internal static class DeploymentBackupFormat
     public static BackupContent Read(
         Stream content, bool isPartial, Func<int, SnapshotReader> createReader, byte[] buffer, ProgressReporter? progress)
     {
-        if (ReadInt32(content) is not ({ } parts and > 0 and <= ShardDirectory.ShardsMax))
-            throw new InvalidDataException("the number of shards is invalid");
-        var readers = Enumerable.Range(0, parts).Select(createReader).ToList();
+        var readers = Enumerable.Range(0, ReadPartCount(content)).Select(createReader).ToList();
+        foreach (var (part, chunk) in ReadFrames(content, readers.Count, buffer))
+        {
+            readers[part].Append(chunk.Span);
+            progress?.Add(chunk.Length);
+        }
+
+        var states = readers.ConvertAll(static reader => reader.Complete());
+        return FindMismatch(states.ConvertAll(static state => state.Shard), isPartial ? SlotSet.All : null) is { } mismatch
+            ? throw new InvalidDataException(mismatch)
+            : new BackupContent(states, readers.Exists(static reader => reader.HasKeys));
+    }
+
+    /// <summary>Reads what follows the preamble.</summary>
+    public static int ReadPartCount(Stream content) => ReadInt32(content) is { } parts and > 0 and <= ShardDirectory.ShardsMax
+        ? parts
+        : throw new InvalidDataException("the number of shards is invalid");
+
+    /// <summary>Reads what follows the number of parts. Each chunk is in the buffer, and is valid until the next one.</summary>
+    public static IEnumerable<(int Part, ReadOnlyMemory<byte> Chunk)> ReadFrames(Stream content, int parts, byte[] buffer)
+    {
         while (ReadInt32(content) is { } part)
         {
             var rest = ReadInt32(content) ?? throw new EndOfStreamException();
@@ -62,18 +79,12 @@ internal static class DeploymentBackupFormat
                 throw new InvalidDataException("a frame header is invalid");
             while (rest > 0)
             {
-                var chunk = buffer.AsSpan(0, Math.Min(rest, buffer.Length));
-                content.ReadExactly(chunk);
-                readers[part].Append(chunk);
-                progress?.Add(chunk.Length);
+                var chunk = buffer.AsMemory(0, Math.Min(rest, buffer.Length));
+                content.ReadExactly(chunk.Span);
+                yield return (part, chunk);
                 rest -= chunk.Length;
             }
         }
-
-        var states = readers.ConvertAll(static reader => reader.Complete());
-        return FindMismatch(states.ConvertAll(static state => state.Shard), isPartial ? SlotSet.All : null) is { } mismatch
-            ? throw new InvalidDataException(mismatch)
-            : new BackupContent(states, readers.Exists(static reader => reader.HasKeys));
     }
 
     /// <summary>Returns why snapshots with these states do not hold every slot of one deployment exactly once; null if they do.</summary>

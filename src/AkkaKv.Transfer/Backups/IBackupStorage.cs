@@ -18,9 +18,13 @@ internal interface IBackupStorage
     /// <returns>The states in the backup, without their items, and its length in bytes.</returns>
     (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots);
 
-    /// <summary>Returns the names of the files in a directory, without those in its subdirectories.</summary>
+    /// <summary>Stores a small file durably and as a whole, and creates its directory. It may replace a file.</summary>
+    void Put(string path, ArraySegment<byte> content);
+
+    /// <summary>Returns the names of the files in a directory in ordinal order, without those in its subdirectories.</summary>
     /// <param name="directory">A path that ends with a slash.</param>
-    IEnumerable<string> List(string directory);
+    /// <param name="after">If not null, only later names are returned, and a missing directory counts as empty.</param>
+    IEnumerable<string> List(string directory, string? after = null);
 
     void Delete(string path);
 }

@@ -44,19 +44,38 @@ internal sealed class LocalBackupStorage : IBackupStorage
         if (path == StandardStreams.FileName)
             return WriteToStandardOutput(produce, needsAllSlots);
         var file = Path.GetFullPath(path);
-        var name = Path.GetFileName(path);
         if (Path.Exists(file))
             throw new IOException($"{path} exists and was not overwritten.");
         var directory = Path.GetDirectoryName(file)!;
         if (!Directory.Exists(directory))
             throw new IOException($"{directory} does not exist.");
 
+        BackupContent? content = null;
+        WriteWhole(file, produce, unfinished =>
+        {
+            using var written = Open(unfinished);
+            content = BackupFile.Verify(unfinished, written, needsAllSlots);
+        });
+        return (content!, new FileInfo(file).Length);
+    }
+
+    public void Put(string path, ArraySegment<byte> content) => WriteWhole(Path.GetFullPath(path), sink => sink(content), verify: null);
+
+    public IEnumerable<string> List(string directory, string? after = null) => Directory.Exists(directory)
+        ? new DirectoryInfo(directory).EnumerateFiles().Select(static file => file.Name)
+            .Where(name => string.CompareOrdinal(name, after) > 0).Order(StringComparer.Ordinal)
+        : after is null ? throw new IOException($"{directory} does not exist.") : [];
+
+    public void Delete(string path) => File.Delete(path);
+
+    /// <param name="verify">Receives the path of the synced file, before that gets its name.</param>
+    private static void WriteWhole(string file, Action<BackupFile.ChunkSink> produce, Action<string>? verify)
+    {
         // FileStream does not report a failed fsync.
-        var files = LocalFiles.In(directory);
-        var unfinished = $"{name}.unfinished";
+        var (files, name) = (LocalFiles.In(Path.GetDirectoryName(file)!), Path.GetFileName(file));
         try
         {
-            using (var target = files.Create(unfinished))
+            using (var target = files.Create($"{name}.unfinished"))
             {
                 var length = 0L;
                 produce(bytes =>
@@ -67,24 +86,15 @@ internal sealed class LocalBackupStorage : IBackupStorage
                 target.Sync();
             }
 
-            BackupContent content;
-            using (var written = Open($"{file}.unfinished"))
-                content = BackupFile.Verify($"{file}.unfinished", written, needsAllSlots);
-            files.Rename(unfinished, name);
+            verify?.Invoke($"{file}.unfinished");
+            files.Rename($"{name}.unfinished", name);
             files.SyncDirectory();
-            return (content, new FileInfo(file).Length);
         }
         finally
         {
             File.Delete($"{file}.unfinished");
         }
     }
-
-    public IEnumerable<string> List(string directory) => Directory.Exists(directory)
-        ? new DirectoryInfo(directory).EnumerateFiles().Select(static file => file.Name)
-        : throw new IOException($"{directory} does not exist.");
-
-    public void Delete(string path) => File.Delete(path);
 
     /// <summary>Verifies the backup first, because bytes that went to a pipe cannot be withdrawn.</summary>
     private static (BackupContent, long) WriteToStandardOutput(Action<BackupFile.ChunkSink> produce, bool needsAllSlots)

@@ -12,11 +12,17 @@ internal readonly record struct RecoveryPoint(long Index = long.MaxValue, long T
     /// <summary>The option as it was given, for messages.</summary>
     public string? Text { get; init; }
 
-    /// <param name="text">Null for the end of the log.</param>
+    public static RecoveryPoint End => new(Index: long.MaxValue);
+
+    public bool IsTime => Timestamp != long.MaxValue;
+
+    public bool IsIndex => Index != long.MaxValue;
+
+    /// <param name="text">Null or "end" for the end of the log.</param>
     /// <exception cref="IOException">The text has none of the forms.</exception>
     public static RecoveryPoint Parse(string? text) => text?.Split('-') switch
     {
-        null => new(Index: long.MaxValue),
+        null or ["end"] => End,
         [var entry] when TryParse(entry, out var index) => new(index),
 
         // This precedes the times, because .NET would read the id 2030-1 as a month. No id is written like 2030-01.

@@ -128,7 +128,7 @@ internal sealed class MockS3 : IDisposable
             ("POST", _) when path is [_, ""] => "assume-role",
             ("POST", _) => id is null ? "begin" : "complete",
             ("DELETE", _) => id is null ? "delete" : "abort",
-            _ => "part",
+            _ => id is null ? "put" : "part",
         };
         using var body = new MemoryStream();
         request.InputStream.CopyTo(body);
@@ -140,12 +140,20 @@ internal sealed class MockS3 : IDisposable
             _ when id is not null && !Uploads.ContainsKey(id) => Refuse(context, 404, "NoSuchUpload"),
             "list" => List(context),
             "get" => Objects.TryGetValue(key, out var content) ? Send(context, content) : Refuse(context, 404, "NoSuchKey"),
+            "put" => Put(context, key, body.ToArray()),
             "begin" => Begin(context),
             "part" => AddPart(context, Uploads[id!], body.ToArray()),
             "complete" => Complete(context, key, id!),
             "abort" => Uploads.TryRemove(id!, out _) && Reply(context, null, 204),
             _ => Objects.TryRemove(key, out _) && Reply(context, null, 204),
         };
+    }
+
+    private bool Put(HttpListenerContext context, string key, byte[] content)
+    {
+        Objects[key] = content;
+        context.Response.Headers["ETag"] = VersionOf(content);
+        return Reply(context, null);
     }
 
     private bool Begin(HttpListenerContext context)
@@ -189,7 +197,8 @@ internal sealed class MockS3 : IDisposable
         var query = context.Request.QueryString;
         var prefix = query["prefix"] ?? "";
         var keys = Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && !key[prefix.Length..].Contains('/'))
-            .Where(key => string.CompareOrdinal(key, query["continuation-token"]) > 0).Order(StringComparer.Ordinal).ToList();
+            .Where(key => string.CompareOrdinal(key, query["continuation-token"] ?? query["start-after"]) > 0)
+            .Order(StringComparer.Ordinal).ToList();
         return Reply(context, new XElement(
             "ListBucketResult",
             new XElement("IsTruncated", keys.Count > KeysPerPage),

@@ -1,4 +1,5 @@
 using AkkaKv.Gateway.Memory;
+using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Tests.Hosting;
 

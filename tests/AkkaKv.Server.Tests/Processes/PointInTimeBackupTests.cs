@@ -1,6 +1,5 @@
 using System.Globalization;
 using AkkaKv.Core.State;
-using AkkaKv.Resp;
 using AkkaKv.Storage;
 using AkkaKv.Transfer;
 
@@ -17,8 +16,8 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
         using var client = server.ConnectConsole();
         LiveBackup.Run([server.ToAddress()], BackupAt("early"), Output);
         client.Execute("RPUSH", "list", "a", "b");
-        var written = Milliseconds(client.Execute("TIME"));
-        while (Milliseconds(client.Execute("TIME")) <= written + 1)
+        var written = server.ReadTime();
+        while (server.ReadTime() <= written + 1)
         {
             // Waits until the next write gets a later timestamp.
         }
@@ -92,8 +91,4 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
             @"(?s)^(Restoring: [^\n]*\n)*Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", shell.Output);
         Assert.False(File.Exists(Folder.At("-")));
     }
-
-    private static long Milliseconds(RespValue time) =>
-        (long.Parse(time.Items[0].Text, CultureInfo.InvariantCulture) * 1000)
-        + (long.Parse(time.Items[1].Text, CultureInfo.InvariantCulture) / 1000);
 }

@@ -38,6 +38,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     /// <summary>The commands that this build supports.</summary>
     public OperationSet SupportedOperations { get; set; } = OperationSet.Supported;
 
+    /// <summary>Null until the first block has been read.</summary>
+    public SnapshotHead? Head => _state is null ? null : new(_state.Cluster, _position, _timestamp);
+
     /// <inheritdoc cref="SnapshotReader.RunPieces"/>
     public PieceRunner? RunPieces { get; set; }
 

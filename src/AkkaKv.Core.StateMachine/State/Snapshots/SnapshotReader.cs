@@ -69,6 +69,9 @@ internal sealed class SnapshotReader
     /// <summary>The state with the items that have been loaded so far. It exists from the first item on.</summary>
     internal KeyValueState State => _assembler.State;
 
+    /// <inheritdoc cref="SnapshotAssembler.Head"/>
+    internal SnapshotHead? Head => _assembler.Head;
+
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
     internal long Timestamp => _assembler.State.Timestamp;
 
@@ -104,6 +107,9 @@ internal sealed class SnapshotReader
         return _assembler.State;
     }
 }
+
+/// <summary>The store of a snapshot, and the position and the time of its last entry.</summary>
+internal sealed record SnapshotHead(ClusterId Cluster, LogPosition Position, long Timestamp);
 
 /// <summary>Receives the items of a snapshot in the order of their databases. Database 16 holds scripts and functions.</summary>
 internal delegate void ItemSink(int database, Item item);

@@ -1,0 +1,154 @@
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>
+/// Turns a backup of a series and the archived log after it into an ordinary backup, in a temporary file. Shards are replayed one at a
+/// time, so it takes the memory of one server.
+/// </summary>
+internal sealed class ArchiveRecovery
+{
+    /// <summary>How far recovery goes back by itself to a time at which every slot had an owner. Further is the operator's choice.</summary>
+    private const long StepBackMillisecondsMax = 10_000;
+
+    private readonly BaseBackup _backup;
+    private readonly TextWriter _output;
+    private readonly List<ShardReplay> _shards;
+
+    private ArchiveRecovery(BaseBackup backup, TextWriter output)
+    {
+        (_backup, _output) = (backup, output);
+        _shards = [.. backup.Parts.Select((part, number) => new ShardReplay(backup, number, part.Cluster, output))];
+    }
+
+    /// <summary>Returns the backup to read.</summary>
+    /// <param name="source">A series, or a backup. Without a recovery point, a backup is read as it is.</param>
+    /// <param name="until">A <see cref="RecoveryPoint"/>, or null.</param>
+    /// <exception cref="IOException">The series does not cover the recovery point, or is damaged.</exception>
+    public static BackupLocation Resolve(BackupLocation source, string? until, TextWriter output)
+    {
+        if (!source.IsSeries && until is null)
+            return source;
+        if (source.IsStandardStream)
+            throw new IOException("--until needs a series, or a backup in it, and not standard input.");
+        var end = RecoveryPoint.Parse(until);
+        var backup = source.IsSeries ? Choose(new BackupSeries(source), end, output) : BaseBackup.Read(source);
+        if (end.IsIndex && backup.Parts.Count > 1)
+            throw new IOException("--until: each shard has a log of its own, so an index or an id does not apply. Name a time.");
+        if (!Precedes(backup, end))
+            throw new IOException($"--until is before the end of {source}, at {TextFormat.Time(backup.From)}. Name an earlier backup.");
+        return new ArchiveRecovery(backup, output).Run(end == RecoveryPoint.End ? end : end with { Text = until });
+    }
+
+    private static bool Precedes(BaseBackup backup, RecoveryPoint end) =>
+        backup.Parts.All(part => end.Reaches(part.Position.Index, part.Timestamp));
+
+    /// <summary>Returns the newest backup that has nothing after a recovery point.</summary>
+    private static BaseBackup Choose(BackupSeries series, RecoveryPoint end, TextWriter output)
+    {
+        if (end == RecoveryPoint.End)
+        {
+            var newest = series.FindNewest(DateTimeOffset.UtcNow);
+            output.WriteLine($"The newest backup is {newest}.");
+            return BaseBackup.Read(newest);
+        }
+
+        // An index has a meaning only in the log of the newest store.
+        BaseBackup? first = null;
+        foreach (var backup in series.NewestFirst().Where(file => BaseBackup.TimeOf(file) <= end.Timestamp).Select(BaseBackup.Read))
+        {
+            if (end.IsIndex && backup.Store != (first ??= backup).Store)
+                break;
+            if (!Precedes(backup, end) && !(end.IsIndex && backup.Parts.Count > 1))
+                continue;
+            output.WriteLine($"Starting from {backup.Location}.");
+            return backup;
+        }
+
+        throw new IOException($"--until is before all backups in {series.Directory}. See `akkakv backup {series.Directory} --list`.");
+    }
+
+    private BackupLocation Run(RecoveryPoint end)
+    {
+        if (end == RecoveryPoint.End && _shards.TrueForAll(static shard => shard.Segments.Count == 0))
+            return _backup.Location;
+        var file = Write(end, mayEndEarly: false);
+        if (FindMismatch(long.MaxValue) is { } mismatch)
+        {
+            // Each shard's log ends at another instant, and a moving slot is briefly in no shard.
+            file.Dispose();
+            var time = _shards.SelectMany(static shard => shard.History.Skip(1)).Select(static change => change.Timestamp - 1)
+                .OrderDescending().Cast<long?>().FirstOrDefault(time => FindMismatch(time!.Value) is null)
+                ?? throw new IOException($"The archived logs of the shards do not fit together: {mismatch}.");
+            if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - StepBackMillisecondsMax)
+            {
+                throw new IOException(
+                    $"The archived logs of the shards do not fit together: {mismatch}. The last time that can be recovered from "
+                    + $"{_backup.Location} is {TextFormat.Time(time)}.");
+            }
+
+            _output.WriteLine($"Slots were moving then: {mismatch}. The data is recovered as of {TextFormat.Time(time)} instead.");
+            file = Write(new RecoveryPoint(Timestamp: time), mayEndEarly: true);
+        }
+
+        return _backup.Location with { Replayed = file };
+    }
+
+    /// <summary>Returns why the shards did not hold every slot exactly once at a time; null if they did, or without shards.</summary>
+    private string? FindMismatch(long time)
+    {
+        var states = _shards.Select(shard => shard.History.Last(change => change.Timestamp <= time).State).OfType<ShardState>().ToList();
+        return states.Count == 0 ? null : DeploymentBackupFormat.FindMismatch(states);
+    }
+
+    private FileStream Write(RecoveryPoint end, bool mayEndEarly)
+    {
+        var parts = 0;
+        var file = LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink =>
+        {
+            // The list grows with the shards that were added after the backup.
+            for (var i = 0; i < _shards.Count; i++)
+            {
+                var shard = _shards[i];
+                shard.Run(end, view => WritePart(shard, view, sink), mayEndEarly);
+                AddShardsKnownTo(shard);
+            }
+        });
+        if (_shards[0].Last is not null)
+            DeploymentBackupFormat.WriteHeader(file.Write, parts);
+        file.Flush();
+        return file;
+
+        void WritePart(ShardReplay shard, PointInTimeView view, BackupFile.ChunkSink sink)
+        {
+            if (shard.IsNew && view.Shard?.Owned.IsEmpty != false)
+                return;
+            var entry = PointInTimeBackup.Describe(view.Position.Index, view.Timestamp);
+            _output.WriteLine($"Replayed the log{(view.Shard is { } own ? $" of shard {own.Id}" : "")} up to {entry}.");
+            if (view.Shard is null)
+            {
+                PointInTimeBackup.WriteSnapshot(view, sink);
+                return;
+            }
+
+            if (parts == 0)
+                DeploymentBackupFormat.WriteHeader(sink, parts: 0); // The number follows when it is known.
+            PointInTimeBackup.WriteSnapshot(view, bytes => DeploymentBackupFormat.WriteFrame(sink, parts, bytes));
+            parts++;
+        }
+    }
+
+    private void AddShardsKnownTo(ShardReplay known)
+    {
+        foreach (var listing in known.Last?.Directory.Shards ?? [])
+        {
+            var isListed = _shards.Exists(shard => shard.Cluster == listing.Cluster);
+            if (!isListed && !listing.MayBeReplacement && new ShardReplay(_backup, part: null, listing.Cluster, _output) is var added
+                && added.Segments is [{ First.Value: 1 }, ..])
+            {
+                _shards.Add(added);
+            }
+        }
+    }
+}

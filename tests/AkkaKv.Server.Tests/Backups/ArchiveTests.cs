@@ -1,0 +1,243 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands;
+using AkkaKv.Server.Tests.Processes;
+using AkkaKv.Server.Tests.RoundTrip;
+using AkkaKv.Transfer;
+
+namespace AkkaKv.Server.Tests.Backups;
+
+/// <summary>Continuous backup of one server process. <c>ArchiveJourney</c> has failing servers and shards.</summary>
+public sealed class ArchiveTests : ProcessTestBase
+{
+    private const string SmallRetention = "snapshot-after = 1MiB, log-retention = 1MiB";
+
+    private string Series => Directory.CreateDirectory(Folder.At("series")).FullName + Path.DirectorySeparatorChar;
+
+    private List<string> Segments => [.. Directory.GetFiles(Series, "*.log", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+
+    private List<string> Backups => [.. Directory.GetFiles(Series, "*.backup").Order(StringComparer.Ordinal)];
+
+    [Fact]
+    public async Task Every_time_is_recovered_across_a_pause_and_no_damage_is_passed_over()
+    {
+        var server = await StartServerAsync();
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        List<string> times = [await WriteAsync(server, "1"), await WriteAsync(server, "2")];
+        await archiver.StopAsync();
+        Assert.Contains("Stopped. All writes until", archiver.Output);
+        var segmentsBefore = Segments.Count;
+
+        times.Add(await WriteAsync(server, "3"));
+        archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        times.Add(await WriteAsync(server, "4"));
+        await archiver.StopAsync();
+
+        Assert.Single(Backups);
+        Assert.Equal(["1", "2", "3", "4"], times.Select(Recover));
+        Assert.DoesNotContain("gap", await RunAsync(["backup", Series, "--list"], 0, "recoverable: store", "1 backup"));
+        await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
+        await RestoreAsync(server, ["--until", "2099-01-01"], ExitCode.RuntimeFailure, "is after the end of");
+        await RestoreAsync(server, ["--until", "2001-01-01"], ExitCode.RuntimeFailure, "is before all backups");
+        await RestoreAsync(server, ["--until", times[1]], 0, "Restored 1 key");
+        Assert.Equal("2", Read(server));
+        await RestoreAsync(server, [], 0, "Restored 1 key");
+        Assert.Equal("4", Read(server));
+
+        // This segment has the third write.
+        var (file, content) = (Segments[segmentsBefore], File.ReadAllBytes(Segments[segmentsBefore]));
+        File.WriteAllBytes(file, content[..^1]);
+        await AssertEndsEarlyAsync("is damaged");
+        var differing = ArchiveSegment.Decode(content, BaseBackup.Read(BackupLocation.Local(Backups[0])).Store);
+        differing.Confirm(time: 0, new StateChecksum(1));
+        File.WriteAllBytes(file, differing.Encode());
+        await AssertEndsEarlyAsync("but the servers had");
+        File.Delete(file);
+        await AssertEndsEarlyAsync("lacks the entries");
+        await RunAsync(["backup", Series, "--list"], 0, "gap");
+
+        async Task AssertEndsEarlyAsync(string problem)
+        {
+            var error = await RestoreAsync(server, [], ExitCode.RuntimeFailure, problem, "The last time that can be recovered");
+            Assert.Equal("4", Read(server));
+            Assert.Equal("2", Recover(error.Split(' ')[^1].TrimEnd('.')));
+            Assert.Throws<InvalidBackupException>(() => Recover(times[3]));
+            await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, problem, "has 1 problem");
+        }
+    }
+
+    [Fact]
+    public async Task Outage_of_the_storage_leaves_no_gap_and_stops_the_recorded_time()
+    {
+        var (s3, server) = (Own(new MockS3 { OutageMax = TimeSpan.Zero }), await StartServerAsync());
+        var archiver = Own(new RunningArchiver(server, () => s3.At("kv/")));
+        await archiver.WaitUntilStoredAsync();
+
+        s3.Intercept = static (_, http) => MockS3.Refuse(http, 503, "SlowDown");
+        var during = await WriteAsync(server, "1");
+        await archiver.WaitForOutputAsync("Storing the log has failed");
+        await WriteAsync(server, "2");
+        await Task.Delay(2 * RunningArchiver.Quick.RecordInterval);
+        Assert.True(archiver.ReadRecordedTime() <= DateTimeOffset.Parse(during, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds());
+
+        s3.Intercept = static (_, _) => false;
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+        Assert.Contains("Storing the log works again", archiver.Output);
+        Assert.Equal(("1", "2"), (Recover(s3.At("kv/"), during), Recover(s3.At("kv/"), until: null)));
+    }
+
+    [HeavyFact]
+    public async Task Gap_is_reported_and_old_files_go_but_not_those_of_a_lost_store()
+    {
+        var server = await StartServerAsync(SmallRetention);
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        var early = await WriteAsync(server, "early");
+        await archiver.StopAsync();
+
+        // The server deletes its log although the archiver has not read it.
+        using (var client = server.Connect())
+        {
+            var next = client.Require("BACKUP", "POSITION").Items[1].Integer + 1;
+            while (client.Require("BACKUP", "POSITION").Items[6].Integer <= next)
+                client.Require("SET", "ballast", new string('x', 500_000));
+        }
+
+        var lost = await WriteAsync(server, "lost");
+        await WriteAsync(server, "later");
+        archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+        Assert.Contains("The archive has a gap", archiver.Output);
+        Assert.Equal(("early", "later"), (Recover(early), Recover(until: null)));
+        Assert.Contains("The last time that can be recovered", Assert.Throws<InvalidBackupException>(() => Recover(lost)).Message);
+        Assert.Matches("recoverable.*\n.*gap\n.*recoverable", await RunAsync(["backup", Series, "--list"]));
+        await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, "lacks the entries");
+
+        var (oldFiles, retention) = (Backups.Concat(Segments).ToList(), TimeSpan.FromSeconds(2));
+        archiver = Follow(server, RunningArchiver.Quick with { Retention = retention });
+        await Wait.UntilAsync(() => !oldFiles.Exists(File.Exists));
+        await archiver.StopAsync();
+        Assert.Equal("later", Recover($"{DateTimeOffset.UtcNow - retention:O}"));
+        await RunAsync(["backup", Series, "--check"]);
+
+        // An empty store takes the place of this one, and must not become the newest state.
+        server.Kill();
+        var (replacement, kept) = (await StartServerAsync(), Backups.Concat(Segments).ToList());
+        archiver = Follow(replacement, RunningArchiver.Quick with { Retention = retention });
+        await archiver.WaitForOutputAsync("is of another store");
+        await RestoreAsync(replacement, [], 0);
+        Assert.Equal("later", Read(replacement));
+        await archiver.WaitForOutputAsync("Deleted");
+        Assert.All(kept, static file => Assert.True(File.Exists(file), file));
+    }
+
+    [HeavyFact]
+    public async Task Store_that_was_set_back_to_older_files_does_not_continue_its_archive()
+    {
+        var server = await StartServerAsync();
+        await server.StopCleanlyAsync();
+        Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded);
+        server.Start();
+        await server.WaitUntilReadyAsync();
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await WriteAsync(server, "archived");
+        await archiver.StopAsync();
+        await server.StopCleanlyAsync();
+
+        Directory.Delete(server.DataDirectory, recursive: true);
+        Directory.Move(Folder.At("copy"), server.DataDirectory);
+        server.Start();
+        await server.WaitUntilReadyAsync();
+        var last = SegmentName.TryParse(Path.GetFileName(Segments[^1]))!.Last.Value;
+        await AssertRefusedAsync();
+        for (var i = 0; i < last; i++)
+            await server.ExpectAsync("SET value forked", "+OK");
+        await AssertRefusedAsync();
+        Assert.Equal("archived", Recover(until: null));
+
+        Task AssertRefusedAsync() =>
+            RunAsync(["backup", Series, "--follow", "--servers", server.Address], ExitCode.RuntimeFailure, "does not continue");
+    }
+
+    /// <summary>The replay compares the server's checksums, which cover the result of every command.</summary>
+    [HeavyTheory]
+    [InlineData("")]
+    [InlineData("tiering = on, max-memory = 4MiB, snapshot-after = 1MiB")]
+    [InlineData("max-memory = 4MiB, max-memory-policy = allkeys-lru")]
+    public async Task Replay_of_random_commands_gives_the_results_of_the_server(string settings)
+    {
+        var server = await StartServerAsync(settings);
+        using var client = server.Connect();
+        client.RequireAll([.. new RandomDataset(seed: 1).Indexes()]);
+        var archiver = Follow(server, RunningArchiver.Quick with { LogBytesMin = 8 << 20 });
+        await archiver.WaitUntilStoredAsync();
+        var (random, commands) = (new Random(1), new RandomCommands(new Random(2)));
+        for (var round = 0; round < 300; round++)
+        {
+            client.Pipeline([.. Enumerable.Range(0, 40).Select(_ => commands.Next()).Where(IsHarmless)]);
+            client.Pipeline([.. Enumerable.Range(0, 40).Select(_ => Filler())]);
+        }
+
+        await archiver.StopAsync();
+        Assert.True(Backups.Count > 1, archiver.Output);
+        await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
+        await RunAsync(["backup", Folder.At("whole"), "--from", Backups[0], "--until", "end"]);
+        Assert.True(BackupFile.Read(BackupAt("whole"), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys > 0);
+
+        static bool IsHarmless(string[] command) => command[0].ToUpperInvariant() is not ("ACL" or "CONFIG" or "FLUSHALL" or "FLUSHDB");
+
+        string[] Filler() => random.Next(6) switch
+        {
+            0 => ["APPEND", $"filler:{random.Next(2000)}", "more"],
+            1 => ["PEXPIRE", $"filler:{random.Next(2000)}", $"{random.Next(1, 5000)}"],
+            2 => ["HSET", $"doc:{random.Next(500)}", "t", $"word{random.Next(50)}", "weight", $"{random.Next()}"],
+            3 => ["EVAL", "return redis.call('set', 'found', redis.call('ft.search', 'shared', ARGV[1])[1])", "0", "word1"],
+            _ => ["SET", $"filler:{random.Next(2000)}", new string('x', random.Next(8000))],
+        };
+    }
+
+    [Theory]
+    [InlineData("backup file --follow", "--follow requires a series")]
+    [InlineData("backup series/ --retain 7d", "--retain requires --follow")]
+    [InlineData("backup series/ --follow --retain 7", "one of the units ms, s, m, h, d, not '7'")]
+    [InlineData("backup series/ --follow --keep 7", "--follow cannot be combined with --keep")]
+    [InlineData("backup series/ --list --check", "--list cannot be combined with --check")]
+    public Task Options_that_do_not_fit_are_refused(string command, string error) =>
+        RunAsync([.. command.Split(' '), "--servers", $"127.0.0.1:{FreePorts.Take(1)[0]}"], exitCode: 2, error);
+
+    /// <summary>Returns a time at which the key has this value.</summary>
+    private static async Task<string> WriteAsync(ServerUnderTest server, string value)
+    {
+        await server.ExpectAsync($"SET value {value}", "+OK");
+        var time = server.ReadTime();
+        await Wait.UntilAsync(() => server.ReadTime() > time);
+        return $"{DateTimeOffset.FromUnixTimeMilliseconds(time):O}";
+    }
+
+    private static string Read(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        return client.Require("GET", "value").Text;
+    }
+
+    private static string Recover(BackupLocation series, string? until)
+    {
+        var backup = ArchiveRecovery.Resolve(series, until, TextWriter.Null);
+        using var replayed = backup.Replayed;
+        return Encoding.ASCII.GetString(BackupFile.Read(backup, static _ => new SnapshotReader()).Parts[0].Find("value"u8)!.Value);
+    }
+
+    private string Recover(string? until) => Recover(BackupLocation.Local(Series), until);
+
+    private RunningArchiver Follow(ServerUnderTest server, ArchiveOptions? options = null) =>
+        Own(new RunningArchiver(server, () => BackupLocation.Local(Series), options));
+
+    private Task<string> RestoreAsync(ServerUnderTest server, string[] options, int exitCode, params string[] parts) =>
+        RunAsync(["restore", Series, .. options, "--force", "--servers", server.Address], exitCode, parts);
+}
