@@ -68,6 +68,16 @@ groups:
         annotations:
           summary: The last verified backup of AkkaKv cluster {{ $labels.job }} is {{ $value | humanizeDuration }} old
           description: Check the output of the job that runs `akkakv backup`. See "Monitor backups" in docs/backup.md.
+      # Only a continuous backup records its time every minute. After 26 hours, AkkaKvBackupOld takes over.
+      - alert: AkkaKvArchiveBehind
+        expr: >-
+          time() - max by (job) (akkakv_last_backup_timestamp_seconds) > 180
+          and max by (job) (max_over_time(changes(akkakv_last_backup_timestamp_seconds[5m])[26h:2m])) >= 3
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: The continuous backup of AkkaKv cluster {{ $labels.job }} is {{ $value | humanizeDuration }} behind
+          description: Check the output of `akkakv backup --follow`. See "Continuous backup" in docs/backup.md.
       - alert: AkkaKvNoBackup
         expr: max by (job) (akkakv_last_backup_timestamp_seconds) == 0
         for: 26h
@@ -116,6 +126,15 @@ groups:
         annotations:
           summary: AkkaKv server {{ $labels.peer }} has been catching up for 30 minutes
           description: If akkakv_peer_lag does not shrink, check its log, its disk and its network.
+      - alert: AkkaKvReadReplicaBehind
+        expr: >-
+          max by (job, peer) (akkakv_peer_behind_seconds) > 30
+          and max by (job, peer) (akkakv_peer_role{role="read_replica"}) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv read replica {{ $labels.peer }} is {{ $value | humanizeDuration }} behind
+          description: As a standby, it would lose these writes. Check its log, its disk and its network.
       - alert: AkkaKvMembershipChangeStalled
         expr: max by (job, peer) (akkakv_peer_role{role=~"learner|leaving"}) == 1
         for: 1h

@@ -16,6 +16,9 @@ public readonly record struct PeerStatus(ReplicaId Id, LogIndex Match, bool Leas
     /// <summary>How long the replica's oldest outstanding log write has waited.</summary>
     public TimeSpan DiskWait { get; init; }
 
+    /// <summary>For how long the replica has lacked an entry that another one has, as far as this server has seen.</summary>
+    internal TimeSpan LagTime { get; init; }
+
     /// <summary>True if the replica serves clients. One that is slow or has a full disk still forwards writes and serves reads.</summary>
     internal bool IsServing => Reachable && Condition is PeerCondition.Healthy or PeerCondition.Slow or PeerCondition.DiskFull;
 }

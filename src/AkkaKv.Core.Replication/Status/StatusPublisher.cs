@@ -7,6 +7,7 @@ internal sealed class StatusPublisher(
     ReplicationSettings settings, IClock clock, Follower follower, LogApplier applier, DivergenceMonitor divergence, MemoryGuard memory,
     ClientService clients, ReplayBoundary replay)
 {
+    private readonly LagTimer _lag = new();
     private volatile ReplicaStatus? _last;
     private Instant _dueAt;
 
@@ -100,7 +101,7 @@ internal sealed class StatusPublisher(
             EvictionPolicy = state.Settings.Override(memory.ConfiguredAt(state, now)).Policy,
             ConfiguredMemoryLimit = memory.ConfiguredAt(state, now),
             Primary = isLeaderActive ? leader.Primary : null,
-            Peers = isLeaderActive ? leader.Peers : ImmutableArray<PeerStatus>.Empty,
+            Peers = isLeaderActive ? _lag.Measure(leader.Peers, now) : ImmutableArray<PeerStatus>.Empty,
         };
     }
 }

@@ -22,6 +22,7 @@ internal sealed record PeerMetric(string Name, string Unit, string Help, Func<Re
         Gauge("reachable", "1 while the peer answers the leader's heartbeats.", (_, peer) => peer.Reachable ? 1 : 0),
         Gauge("lease", "1 while the leader grants the peer a read lease.", (_, peer) => peer.LeaseGranted ? 1 : 0),
         Gauge("lag", "Log entries by which the peer is behind the most advanced server.", (status, peer) => status.LagOf(peer)),
+        Gauge("behind", "Age of the oldest log entry that the peer lacks.", (_, peer) => peer.LagTime.TotalSeconds, "s"),
         Gauge("ack", "Smoothed time until the peer acknowledges an entry.", (_, peer) => peer.AckTime.TotalSeconds, "s"),
         Gauge("disk.wait", "Age of the peer's oldest outstanding log write.", (_, peer) => peer.DiskWait.TotalSeconds, "s"),
         new("akkakv.peer.condition", "", "1 for the peer's current condition, 0 for the others.", ReadCondition),

@@ -20,6 +20,9 @@ internal sealed record ListedMember(int Id, string Address, RosterRole Role, boo
     /// <summary>The log entries by which the server is behind the most advanced one.</summary>
     public long Lag { get; init; }
 
+    /// <summary>The age of the oldest of these entries; null if the listing server does not know it.</summary>
+    public TimeSpan? LagTime { get; init; }
+
     /// <summary>Whether the removal of the server is final, so that it shuts down.</summary>
     public bool IsDismissed => Role == RosterRole.Leaving && !Votes;
 }
@@ -78,7 +81,8 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             var listed = new ListedMember(
                 member.Id, member.Address, roster.RoleOf(ordinal), roster.Voters.Contains(ordinal), roster.TargetVoters.Contains(ordinal));
             return status.Peers.Where(peer => peer.Id == ordinal)
-                .Select(peer => listed with { Condition = peer.Condition, Lag = status.LagOf(peer) }).FirstOrDefault(listed);
+                .Select(peer => listed with { Condition = peer.Condition, Lag = status.LagOf(peer), LagTime = peer.LagTime })
+                .FirstOrDefault(listed);
         });
         return new(status.ClusterId.ToString(), roster.Version, [.. members])
         {
@@ -106,6 +110,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             Condition = Enum.GetValues<PeerCondition>().Cast<PeerCondition?>()
                 .FirstOrDefault(condition => condition?.ToName() == Field(member, "condition").Text),
             Lag = Field(member, "lag").Integer,
+            LagTime = FindField(member, "behind-ms") is { Integer: >= 0 and var time } ? TimeSpan.FromMilliseconds(time) : null,
         });
         var operatorReason = FindField(reply, "needs-operator")?.Text is { Length: > 0 } reason ? reason : null;
         return new(Field(reply, "cluster").Text, Field(reply, "version").Integer, [.. members])
@@ -137,7 +142,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
         reply.Array(Members.Length);
         foreach (var member in Members)
         {
-            reply.Map(7);
+            reply.Map(8);
             reply.Field("id", member.Id);
             reply.Field("address", member.Address);
             reply.Field("role", member.Role.ToName());
@@ -145,6 +150,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             reply.Field("will-vote", member.WillVote ? 1 : 0);
             reply.Field("condition", member.Condition?.ToName() ?? "unknown");
             reply.Field("lag", member.Lag);
+            reply.Field("behind-ms", (long?)member.LagTime?.TotalMilliseconds ?? -1);
         }
 
         reply.Field("server", Server);

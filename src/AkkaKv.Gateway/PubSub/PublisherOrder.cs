@@ -21,7 +21,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// that the other servers deliver them first too.
 /// </item>
 /// </list>
-/// After a timeout the command proceeds, and its messages may arrive out of order.
+/// After a timeout the command proceeds, and its messages may arrive out of order. So they may at a distant read replica.
 /// </remarks>
 internal sealed class PublisherOrder(
     GatewaySettings settings, Publications publications, Receipts receipts, ScriptMessages scriptMessages, ClientState client,
@@ -80,7 +80,7 @@ internal sealed class PublisherOrder(
         reply.StartsWith("-TRYAGAIN"u8)
         && timer.NextCheck(new CommandWait(WaitReason.BroadcastQueue, CommandWait.TimeoutOf(settings.RequestTimeout)), now) is not null;
 
-    private bool HaveBroadcastsArrived(long now) => receipts.HasArrived(_broadcastEnd, client.Connection, now);
+    private bool HaveBroadcastsArrived(long now) => receipts.HasArrivedNearby(_broadcastEnd, client.Connection, now);
 
     private bool MayBroadcast(long now) =>
         (_scriptEntry is not { } index || scriptMessages.IsDelivered(index, client.Connection))

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -16,6 +18,9 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     public const int RetryMilliseconds = 100;
 
     private const int RequestBytes = 2 * sizeof(long);
+
+    /// <summary>A read replica that takes longer to acknowledge an entry is distant, such as a standby in another region.</summary>
+    private static readonly TimeSpan NearbyMax = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Receipts are broadcast, so this distinguishes them from those for other servers and for earlier runs.</summary>
     private readonly long _run = Random.Shared.NextInt64();
@@ -50,6 +55,19 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
             if (position > _arrived && connection is not null)
                 _waiting.Add(connection);
             return position <= _arrived;
+        }
+    }
+
+    /// <summary>Like <see cref="HasArrived"/>, but does not wait for distant read replicas, which must not delay writes.</summary>
+    public bool HasArrivedNearby(long position, IClientConnection? connection, long now)
+    {
+        if (HasArrived(position, connection, now))
+            return true;
+        var status = view.Status;
+        lock (_lock)
+        {
+            return status.Peers.All(peer => !peer.Reachable || peer.Id == status.Id || _peers[peer.Id.Ordinal].Position >= position
+                || (peer.AckTime > NearbyMax && status.RoleOf(peer.Id) == RosterRole.ReadReplica));
         }
     }
 

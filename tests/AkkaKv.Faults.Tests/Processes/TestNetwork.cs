@@ -18,6 +18,7 @@ internal sealed class TestNetwork : IDisposable
     private readonly HashSet<(int From, int To)> _cuts = [];
     private readonly string _name;
     private readonly int _servers;
+    private LongLink? _longLink;
 
     private TestNetwork(int servers) => (_servers, _name) = (servers, $"kv{Environment.ProcessId % 10_000}-{_block:x}");
 
@@ -67,6 +68,17 @@ internal sealed class TestNetwork : IDisposable
         }
     }
 
+    /// <summary>Moves servers to a second site. The test's clients stay at the first.</summary>
+    public void MoveAway(IEnumerable<int> servers, TimeSpan roundTrip)
+    {
+        _longLink = new LongLink($"{_name}t1", $"{_name}t2", roundTrip);
+        Ip($"link add {_name}far up type bridge");
+        Ip($"link set {_name}t1 master {_name}br txqueuelen 20000 up");
+        Ip($"link set {_name}t2 master {_name}far txqueuelen 20000 up");
+        foreach (var server in servers)
+            Ip($"link set {_name}v{server} master {_name}far");
+    }
+
     /// <summary>Restores every link.</summary>
     public void Heal()
     {
@@ -81,6 +93,10 @@ internal sealed class TestNetwork : IDisposable
         for (var server = 1; server <= _servers; server++)
             ChildProcess.TryRun("ip", "netns", "del", Namespace(server));
         ChildProcess.TryRun("ip", "link", "del", $"{_name}br");
+        if (Interlocked.Exchange(ref _longLink, null) is not { } link)
+            return;
+        link.Dispose();
+        ChildProcess.TryRun("ip", "link", "del", $"{_name}far");
     }
 
     private IEnumerable<string> Commands()

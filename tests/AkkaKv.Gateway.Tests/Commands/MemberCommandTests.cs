@@ -22,7 +22,8 @@ public sealed class MemberCommandTests : IDisposable
     {
         var replica = _fixture.Replica;
         replica.Roster = new MembershipChange(0, [new(1, "a", true), new(3, "c", true), new(9, "r", false)]).Begin(replica.Roster!);
-        replica.Peers = [new(new ReplicaId(0), new LogIndex(9), true, true), new(new ReplicaId(2), new LogIndex(2), false, false)];
+        var lagging = new PeerStatus(new ReplicaId(2), new LogIndex(2), false, false) { LagTime = TimeSpan.FromSeconds(3) };
+        replica.Peers = [new(new ReplicaId(0), new LogIndex(9), true, true), lagging];
         var client = _fixture.Connect();
         client.Request("HELLO", protocol);
 
@@ -31,9 +32,9 @@ public sealed class MemberCommandTests : IDisposable
         Assert.Equal((1, true, 1), (listing.Version, listing.IsReady, listing.Leader));
         Assert.Equal<ListedMember>(
             [
-                new(1, "a", RosterRole.Voter, true, true) { Condition = PeerCondition.Healthy },
+                new(1, "a", RosterRole.Voter, true, true) { Condition = PeerCondition.Healthy, LagTime = TimeSpan.Zero },
                 new(2, "b", RosterRole.Leaving, true, false),
-                new(3, "c", RosterRole.Learner, false, true) { Condition = PeerCondition.Unreachable, Lag = 7 },
+                new(3, "c", RosterRole.Learner, false, true) { Condition = PeerCondition.Unreachable, Lag = 7, LagTime = TimeSpan.FromSeconds(3) },
                 new(9, "r", RosterRole.ReadReplica, false, false),
             ],
             listing.Members);

@@ -183,6 +183,20 @@ public sealed class MessageOrderTests : IDisposable
         Assert.Equal("[message, c, late]", subscriber.Read().ToString());
     }
 
+    [Theory]
+    [InlineData(false, 80, true)]
+    [InlineData(true, 5, true)]
+    [InlineData(true, 80, false)]
+    public void Script_waits_for_every_server_but_a_distant_read_replica(bool isReadReplica, int ackMilliseconds, bool waits)
+    {
+        var (two, one) = (Roster.Configured(2), Roster.Configured(1));
+        _fixture.Replica.Roster = isReadReplica ? two with { Quorum = one.Quorum, TargetVoters = one.TargetVoters } : two;
+        _fixture.Replica.Peers = [Peer(1) with { AckTime = TimeSpan.FromMilliseconds(ackMilliseconds) }];
+        _publisher.Run("PUBLISH other x => 0");
+
+        Assert.Equal(waits, !_fixture.Context.Receipts.HasArrivedNearby(_fixture.Context.Publications.Position, null, EventLoop.Clock));
+    }
+
     [Fact]
     public void All_messages_of_a_large_script_are_delivered()
     {

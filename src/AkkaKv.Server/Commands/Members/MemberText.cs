@@ -11,7 +11,7 @@ namespace AkkaKv.Server.Commands.Members;
 internal static class MemberText
 {
     private static readonly string[] Headers =
-        ["id", "role", "host", "client", "cluster", "stream", "http", "sentinel", "condition", "lag"];
+        ["id", "role", "host", "client", "cluster", "stream", "http", "sentinel", "condition", "lag", "behind"];
 
     public static string FormatTable(MemberListing listing) =>
         new TextTable([Headers, .. listing.Members.Select(member => FormatRow(member, listing))]).ToString();
@@ -80,6 +80,7 @@ internal static class MemberText
         [
             $"{member.Id}", role, server.Host, .. ports.Select(static port => port == 0 ? "-" : $"{port}"),
             member.Condition?.ToName().Replace('_', ' ') ?? "unknown", FormatLag(member),
+            member.LagTime is { } time ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s") : "-",
         ];
     }
 
