@@ -116,6 +116,8 @@ jobs:
           environment-name: redis
           create-args: --channel conda-forge redis-server=8.8.0
       - run: .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
+      - run: REDIS_SERVER="$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server" dotnet test tests/AkkaKv.Server.Tests --filter ExportToRedisTests
+        env: { AKKAKV_TEST_HEAVY: 1, AKKAKV_TEST_NO_SKIPS: 1 }
 
   s3:
     needs: executable

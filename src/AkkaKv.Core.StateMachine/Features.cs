@@ -93,6 +93,7 @@ internal sealed record Features
         ChangesExpiryAlone = true,
         CorrectsTime = true,
         HasStrictFilters = true,
+        ReadsCompactHashes = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -269,6 +270,9 @@ internal sealed record Features
 
     /// <summary>The FILTER of a new index treats absent fields as Redis 8 does, and has a form that level 7 cannot decode.</summary>
     public bool HasStrictFilters { get; private init; }
+
+    /// <summary>RESTORE reads the compact hashes of Redis 8.10.</summary>
+    public bool ReadsCompactHashes { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

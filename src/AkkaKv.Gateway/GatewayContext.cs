@@ -64,7 +64,7 @@ internal sealed class GatewayContext
         LargeReads = new ConcurrencyLimiter(1);
 
         Definitions = new DefinitionForwarder(settings, view);
-        Backups = new BackupService(keyValue, settings.Time);
+        Backups = new BackupService(keyValue, settings.Time, ClientMemory, log);
         Search = new SearchService(settings, view, ClientMemory, Erasures, log);
         Sentinel = new SentinelService(settings, view, Topology, Clients, ClientMemory, Channels, Publications);
         settings.Statistics.Attach(this);

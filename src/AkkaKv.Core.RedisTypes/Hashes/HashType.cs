@@ -37,7 +37,7 @@ internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents
         DumpType.Hash or DumpType.HashInZipList or DumpType.HashInListPack => true,
         DumpType.HashAndTimes => RdbVersion.IsValkey(version),
         DumpType.TimesAndHash or DumpType.TimesAndHashInListPack => !RdbVersion.IsValkey(version),
-        _ => false,
+        _ => encoding.IsCompactHash() && !RdbVersion.IsValkey(version),
     };
 
     public override ushort Dump(ref Execution x, Item item, DumpWriter writer)

@@ -17,19 +17,13 @@ internal static class StreamDump
 
     public static void Write(ref Execution x, StreamValue stream, DumpWriter writer)
     {
-        var nodes = new DumpWriter();
-        var pack = new ListPackWriter();
-        var count = 0;
-        for (var cursor = stream.Elements.First; cursor.IsFound && !x.Budget.WouldExceed(nodes.Length); count++)
-        {
-            nodes.WriteString(cursor.Key);
-            AddNode(pack, ref cursor);
-            nodes.WriteString(pack.Complete());
-        }
-
+        // The number of nodes precedes them. For a file, they are packed twice instead of being kept.
+        var nodes = new DumpWriter(writer.IsFile ? static _ => { } : null);
+        var count = WriteNodes(ref x, stream, nodes);
         writer.WriteType(DumpType.Stream);
         writer.WriteNumber(count);
-        writer.WriteBytes(nodes.Written);
+        if (writer.IsFile) WriteNodes(ref x, stream, writer);
+        else writer.WriteBytes(nodes.Written);
         writer.WriteNumber(stream.Count);
         writer.WriteId(stream.Metadata.Last);
         writer.WriteId(stream.FirstId);
@@ -41,6 +35,19 @@ internal static class StreamDump
             if (x.Budget.WouldExceed(writer.Length)) break;
             WriteGroup(ref x, writer, group);
         }
+    }
+
+    private static int WriteNodes(ref Execution x, StreamValue stream, DumpWriter nodes)
+    {
+        var (pack, count) = (new ListPackWriter(), 0);
+        for (var cursor = stream.Elements.First; cursor.IsFound && !x.Budget.WouldExceed(nodes.Length); count++)
+        {
+            nodes.WriteString(cursor.Key);
+            AddNode(pack, ref cursor);
+            nodes.WriteString(pack.Complete());
+        }
+
+        return count;
     }
 
     /// <summary>Packs one node starting at the cursor, and advances the cursor past it.</summary>

@@ -26,6 +26,7 @@ internal static class DataTypeTable
     /// <summary>Returns the type of an RDB value; null if a feature level has none. See <see cref="DataType.IsDumpedAs"/>.</summary>
     public static DataType? Find(DumpType encoding, ushort version, ReadOnlySpan<byte> content, Features features)
     {
+        if (encoding.IsCompactHash() && !features.ReadsCompactHashes) return null;
         foreach (var type in All)
         {
             if (type.Level <= features.Level && type.IsDumpedAs(encoding, version, content)) return type;

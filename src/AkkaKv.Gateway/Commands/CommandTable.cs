@@ -30,7 +30,8 @@ internal static class CommandTable
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands, .. ClusterCommands.Commands,
-        .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
+        .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. SyncCommands.Commands,
+        .. ScriptCommands.Commands,
         .. MemberCommands.Commands, .. ShardStateCommand.Commands, .. CursorCommands.Commands, .. SearchConfig.Commands,
     ]);
 

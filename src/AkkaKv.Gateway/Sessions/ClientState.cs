@@ -141,6 +141,11 @@ internal sealed class ClientState(
     /// <summary>The read that BACKUP POSITION waits for; null if there is none.</summary>
     public Backups.PositionRead? PositionRead { get; set; }
 
+    public Backups.SyncOptions SyncOptions { get; set; }
+
+    /// <summary>The file that SYNC is sending; null if there is none.</summary>
+    public Backups.RdbTransfer? RdbTransfer { get; set; }
+
     /// <summary>
     /// True for a subscribed RESP2 client. RESP2 cannot distinguish messages from replies, so such a client may send only a few commands.
     /// </summary>
@@ -166,8 +171,9 @@ internal sealed class ClientState(
     public long KeptBytes => (sizeof(char) * (Name.Length + LibraryName.Length + LibraryVersion.Length))
         + (Subscriptions?.Bytes ?? 0) + (Tracker?.Bytes ?? 0) + Blocking.Bytes;
 
-    /// <summary>True if the client's last command was part of a backup.</summary>
-    public bool IsBackingUp => LastCommand?.Parent == CommandTable.BeginBackup.Parent;
+    /// <summary>True if the client's last command was part of a backup, or if it fetches an RDB file.</summary>
+    public bool IsBackingUp =>
+        LastCommand?.Parent == CommandTable.BeginBackup.Parent || SyncOptions.HasFlag(Backups.SyncOptions.OnlyFile);
 
     /// <summary>The client-output-buffer-limit of the client's class. The class normal excludes backups and this process.</summary>
     public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? runtime.OutputLimits.PubSub
@@ -296,6 +302,8 @@ internal sealed class ClientState(
     /// <summary>Resets the state that lasts for one command, which has completed or joined the write batch.</summary>
     public void EndCommand(CommandSpec command)
     {
+        RdbTransfer?.Cancel();
+        RdbTransfer = null;
         Blocking.EndCommand();
         if (command == CommandTable.Exec)
             Transaction = null;

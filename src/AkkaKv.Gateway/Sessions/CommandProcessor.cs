@@ -165,6 +165,7 @@ internal sealed class CommandProcessor : IDisposable
     public void Dispose()
     {
         Recorder.Flush();
+        Client.RdbTransfer?.Cancel();
         _queries.Dispose();
         _reads.Dispose();
         _writes.Dispose();

@@ -46,10 +46,16 @@ internal sealed class CurrentCommand(
 
     /// <summary>
     /// Completes a read or local command. A blocked command that found no data starts over instead, as does a PUBLISH that was refused
-    /// because its queue is full.
+    /// because its queue is full. SYNC does so after each chunk of its file.
     /// </summary>
     public ProcessorStep CompleteRead(bool isTimed)
     {
+        if (_client.RdbTransfer is not null)
+        {
+            context.CountCommand();
+            return ProcessorStep.Continue;
+        }
+
         queries.CompleteReply();
         var startsOver = _client.Blocking.MayRetry
             ? BlockingState.IsEmptyReply(context.Reply)

@@ -81,8 +81,9 @@ internal static class ServerCommandLine
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
         CreateCluster(), CreateServe(), InitCommandLine.Create(), StatusCommandLine.Create(), CreateRestart(),
-        BackupCommandLine.Create(), CreateRestore(), CreateImport(), CreateExport(), DoctorCommandLine.Create(), VerifyCommandLine.Create(),
-        CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), ScaleCommandLine.Create(), RecoverCommandLine.Create(),
+        BackupCommandLine.Create(), CreateRestore(), CreateImport(), ExportCommandLine.Create(), DoctorCommandLine.Create(),
+        VerifyCommandLine.Create(), CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), ScaleCommandLine.Create(),
+        RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()
@@ -209,25 +210,6 @@ internal static class ServerCommandLine
                 return ExitCode.RuntimeFailure;
             return ExitCode.Success;
         }));
-        return servers.AddTo(command);
-    }
-
-    private static Command CreateExport()
-    {
-        var servers = new ServersOption();
-        var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
-        var backup = Text("--from", "BACKUP", $"Export a backup instead of running servers: {BackupArgument.SourceHelp}.");
-        var partial = BackupCommandLine.AllowPartial();
-        var command = new Command("export", "Writes all data as commands that `redis-cli --pipe` can send to any compatible server.")
-        {
-            file, backup, partial,
-        };
-        command.SetAction(parsed =>
-        {
-            var source = parsed.GetValue(backup) is { } text ? BackupArgument.FindSource(text, Console.Error) : null;
-            new Exporter(servers.Read(parsed), source, Console.Error) { AllowsPartial = parsed.GetValue(partial) }
-                .Run(parsed.GetValue(file)!);
-        });
         return servers.AddTo(command);
     }
 

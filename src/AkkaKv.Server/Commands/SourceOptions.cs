@@ -6,14 +6,16 @@ using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>The options of <c>import</c> that configure the connection to a running source.</summary>
-internal sealed class SourceOptions
+/// <summary>The options that configure the connection to the running source of <c>import</c>, or to the target of <c>export</c>.</summary>
+/// <param name="role">Begins the names of the options.</param>
+internal sealed class SourceOptions(string role = SourceOptions.Source)
 {
+    private const string Source = "source";
     private const int TimeoutSecondsMax = 24 * 60 * 60;
 
-    private readonly Option<string?> _caFile = Text("--source-cacert", "FILE", "The CA that signed the source's certificate (PEM).");
-    private readonly Option<string?> _certificate = Text("--source-cert", "FILE", "A client certificate for the source (PEM).");
-    private readonly Option<string?> _key = Text("--source-key", "FILE", "The private key of that certificate (PEM).");
+    private readonly Option<string?> _caFile = Text($"--{role}-cacert", "FILE", $"The CA that signed the {role}'s certificate (PEM).");
+    private readonly Option<string?> _certificate = Text($"--{role}-cert", "FILE", $"A client certificate for the {role} (PEM).");
+    private readonly Option<string?> _key = Text($"--{role}-key", "FILE", "The private key of that certificate (PEM).");
 
     private readonly Option<int> _timeout = new("--source-timeout")
     {
@@ -26,7 +28,7 @@ internal sealed class SourceOptions
 
     /// <param name="tls">The files for <c>rediss://</c>.</param>
     /// <exception cref="ConfigurationProblemException">The URL is invalid. The message does not repeat it.</exception>
-    public static SourceAddress ParseUrl(string url, Tls tls, TimeSpan timeout)
+    public static SourceAddress ParseUrl(string url, Tls tls, TimeSpan timeout, string role = Source)
     {
         // An unescaped '/', '?' or '#' in a password ends the authority early, and a part of the password would be taken for the host.
         if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.Host.Length == 0
@@ -34,12 +36,12 @@ internal sealed class SourceOptions
             || uri.Scheme is not ("redis" or "rediss" or "valkey" or "valkeys" or "tcp"))
         {
             throw new ConfigurationProblemException(
-                "The source URL is invalid. Use redis[s]://[user:password@]host[:port], and percent-encode the password.");
+                $"The {role} URL is invalid. Use redis[s]://[user:password@]host[:port], and percent-encode the password.");
         }
 
         var isSecure = uri.Scheme is "rediss" or "valkeys";
         if (!isSecure && tls != new Tls())
-            throw new ConfigurationProblemException("--source-cacert, --source-cert and --source-key need a rediss:// URL.");
+            throw new ConfigurationProblemException($"--{role}-cacert, --{role}-cert and --{role}-key need a rediss:// URL.");
         var (server, user, password) = ServerAddress.ParseUri(uri);
         return new SourceAddress(server with { Tls = isSecure ? tls : null }, user, password, timeout);
     }
@@ -51,8 +53,10 @@ internal sealed class SourceOptions
             if (result.Tokens is [var token] && int.TryParse(token.Value, out var seconds) && seconds is < 1 or > TimeoutSecondsMax)
                 result.AddError($"--source-timeout must be between 1 and {TimeoutSecondsMax} seconds.");
         });
-        foreach (var option in new Option[] { _caFile, _certificate, _key, _timeout })
+        foreach (var option in new Option[] { _caFile, _certificate, _key })
             command.Options.Add(option);
+        if (role == Source)
+            command.Options.Add(_timeout);
     }
 
     public SourceAddress Read(ParseResult parsed, string url)
@@ -63,6 +67,6 @@ internal sealed class SourceOptions
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };
-        return ParseUrl(url, tls, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
+        return ParseUrl(url, tls, TimeSpan.FromSeconds(role == Source ? parsed.GetValue(_timeout) : 0), role);
     }
 }

@@ -9,7 +9,7 @@ namespace AkkaKv.Transfer;
 /// </summary>
 internal sealed class ArchiveRecovery
 {
-    /// <summary>How far recovery goes back by itself to a time at which every slot had an owner. Further is the operator's choice.</summary>
+    /// <summary>How far recovery goes back by itself to a time at which every slot had an owner.</summary>
     private const long StepBackMillisecondsMax = 10_000;
 
     private readonly BaseBackup _backup;

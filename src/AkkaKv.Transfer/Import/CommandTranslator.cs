@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Frozen;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
@@ -75,10 +76,21 @@ internal sealed class CommandTranslator(ImportWarnings warnings, SearchTranslato
 
             // An item that a full filter refuses must not end the import. BF.MADD has that error inside its reply.
             "BF.ADD" => [[Arg.Of("BF.MADD"), .. command[1..]]],
-            "RESTORE-ASKING" => [[Arg.Of("RESTORE"), .. command[1..]]],
+            "RESTORE" or "RESTORE-ASKING" when command.Length > 3 =>
+                [[Arg.Of("RESTORE"), command[1], command[2], WithChecksum(command[3]), .. command[4..]]],
             "FUNCTION" when command.Length == 3 && command[1].Is("LOAD") => [[command[0], command[1], Arg.Of("REPLACE"), command[2]]],
             _ => CommandSplitter.Split(name, command),
         };
+    }
+
+    /// <summary>Redis 8.10 propagates HIMPORT as a RESTORE whose checksum is zero.</summary>
+    private static ReadOnlyMemory<byte> WithChecksum(ReadOnlyMemory<byte> payload)
+    {
+        if (!payload.Span.EndsWith(new byte[sizeof(ulong)]))
+            return payload;
+        var copy = payload.ToArray();
+        BinaryPrimitives.WriteUInt64LittleEndian(copy.AsSpan(^sizeof(ulong)), Crc64.Compute(copy.AsSpan(..^sizeof(ulong))));
+        return copy;
     }
 
     /// <summary>

@@ -10,6 +10,9 @@ public sealed class DumpTests
 {
     private const string BadPayload = "ERR DUMP payload version or checksum are wrong";
     private const string BadFormat = "ERR Bad data format";
+    private const string CountedNames = "\u0002\u0001a\u00C0\u0005";
+    private const string PackedNames = "\u000C\u000C\0\0\0\u0002\0\u0081a\u0002\u0005\u0001\u00FF";
+    private const string PackedValues = "\u000E\u000E\0\0\0\u0003\0\u0009\u0001\u0081x\u0002\u0007\u0001\u00FF";
 
     private readonly TestLog _log = new();
 
@@ -41,6 +44,34 @@ public sealed class DumpTests
         _log.Do("SET", "k", value);
         Assert.Equal("OK", _log.Do("RESTORE", "copy", "0", _log.Do("DUMP", "k")[1..^1]));
         Assert.Equal(value, _log.Get("copy"));
+    }
+
+    /// <summary>The names are packed (0) or counted (1). The values are packed after an id (29), or are strings (31).</summary>
+    [Theory]
+    [InlineData($"\u001D\0{PackedNames}{PackedValues}", true)]
+    [InlineData($"\u001D\u0001{CountedNames}{PackedValues}", true)]
+    [InlineData($"\u001F\0{PackedNames}\u0001x\u00C0\u0007", true)]
+    [InlineData($"\u001F\u0001{CountedNames}\u0001x\u00C0\u0007", true)]
+    [InlineData($"\u001F\u0002{CountedNames}\u0001x\u00C0\u0007", false)]
+    [InlineData($"\u001F\u0001{CountedNames}\u0001x\u0001y\u0001z", false)]
+    [InlineData($"\u001D\u0001\u0001\u0001a{PackedValues}", false)]
+    [InlineData("\u001F\u0001\u0002\u0001a\u0001a\u0001x\u0001y", false)]
+    [InlineData("\u001F\u0001\0", false)]
+    public void Compact_hash_of_Redis_8_10_is_restored_from_level_8(string content, bool isValid)
+    {
+        var log = AtLevel(FeatureLevel.V8);
+        for (var length = 1; length < content.Length; length++) Assert.Equal(BadFormat, RestoreIn(log, content[..length]));
+        Assert.Equal(BadFormat, RestoreIn(AtLevel(FeatureLevel.V7), content));
+
+        Assert.Equal(isValid ? "OK" : BadFormat, RestoreIn(log, content));
+
+        Assert.Equal(isValid ? "[\"x\", \"7\"]" : "[nil, nil]", log.Do("HMGET", "k", "a", "5"));
+
+        static string RestoreIn(TestLog log, string content)
+        {
+            string[] command = ["RESTORE", "k", "0", WithChecksum(content, version: 15)];
+            return TestCommands.ValidateAt(log.State.Level, command) ?? log.Do(command);
+        }
     }
 
     [Theory]

@@ -53,8 +53,10 @@ internal sealed class LedgerClient : IAsyncDisposable
         foreach (var (number, write) in _writes.Index())
         {
             var isRequired = write.Timestamp <= complete && undone?.MayCover(write.Sent, write.Acknowledged) != true;
-            var isAllowed = (write.Timestamp ?? write.Sent - ClockErrorMax) <= end && undone?.Covers(write.Sent, write.Acknowledged) != true;
-            if (counts.GetValueOrDefault($"{number}") is var count && (count < (isRequired ? 1 : 0) || count > (isAllowed ? 1 : 0)))
+            var earliest = write.Timestamp ?? write.Sent - ClockErrorMax;
+            var isAllowed = earliest <= end && undone?.Covers(write.Sent, write.Acknowledged) != true;
+            var count = counts.GetValueOrDefault($"{number}");
+            if (count < (isRequired ? 1 : 0) || count > (isAllowed ? 1 : 0))
                 yield return $"The data of {end} has write {number} of client {_rank} {count} times: {write}";
         }
     }

@@ -34,7 +34,7 @@ public sealed class MemberCommandTests : IDisposable
             [
                 new(1, "a", RosterRole.Voter, true, true) { Condition = PeerCondition.Healthy, LagTime = TimeSpan.Zero },
                 new(2, "b", RosterRole.Leaving, true, false),
-                new(3, "c", RosterRole.Learner, false, true) { Condition = PeerCondition.Unreachable, Lag = 7, LagTime = TimeSpan.FromSeconds(3) },
+                new(3, "c", RosterRole.Learner, false, true) { Condition = PeerCondition.Unreachable, Lag = 7, LagTime = lagging.LagTime },
                 new(9, "r", RosterRole.ReadReplica, false, false),
             ],
             listing.Members);

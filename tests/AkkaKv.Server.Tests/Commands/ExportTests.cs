@@ -19,7 +19,7 @@ public sealed class ExportTests : IDisposable
         File.WriteAllText(backup, "not a backup at all");
         var export = new Exporter([], BackupLocation.Local(backup), TextWriter.Null);
 
-        Assert.Contains("not a valid backup", Assert.Throws<InvalidBackupException>(() => export.Run(commands)).Message, StringComparison.Ordinal);
+        Assert.Contains("not a valid backup", Assert.Throws<InvalidBackupException>(() => export.Run(commands)).Message);
         Assert.Equal([backup], Directory.GetFiles(_folder.At("")));
 
         File.WriteAllText(commands, "earlier");

@@ -1,5 +1,8 @@
 using System.Text;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.RespClient;
 using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
@@ -39,6 +42,40 @@ public sealed class RdbFileTests
         var item = Assert.Single(Load(Bytes(Rdb($"{head}\u00C3{RdbLength(compressed.Length)}{RdbLength(Length)}{compressed}"))));
 
         Assert.InRange(item.MemoryBytes, Length, 3L * Length);
+    }
+
+    [Fact]
+    public void Compact_hashes_take_the_names_of_their_templates()
+    {
+        const string Templates = "\u00F2\u0009\u0002\u0001a\u0001b\u00F2\u0003\u0001\u0001c";
+        const string Packed = "\u001E\u0001p\u000E\u000E\0\0\0\u0003\0\u0009\u0001\u0081x\u0002\u0007\u0001\u00FF";
+        const string Strings = "\u0020\u0001s\u0003\u0001y";
+
+        var items = Load(Bytes(Rdb(Templates + Packed + Strings, "REDIS0015")));
+
+        Assert.Equal(["p a=x b=7", "s c=y"], items.Select(Describe));
+        Assert.Contains("template 3 is missing", Assert.Throws<InvalidDataException>(() => Load(Bytes(Rdb(Strings)))).Message);
+        Assert.Contains("occurs twice", Assert.Throws<InvalidDataException>(() => Load(Bytes(Rdb(Templates + Templates)))).Message);
+
+        static string Describe(Item hash)
+        {
+            var text = Encoding.ASCII.GetString(hash.Key);
+            for (var field = ((CollectionItem)hash).Elements.First; field.IsFound; field.MoveNext())
+                text += $" {Encoding.ASCII.GetString(NameTree.At(field))}={Encoding.ASCII.GetString(field.Value)}";
+            return text;
+        }
+    }
+
+    [Fact]
+    public void Restore_that_Redis_propagates_without_a_checksum_gets_one()
+    {
+        var warnings = new ImportWarnings(TextWriter.Null);
+        var translator = new ImportSink(static (_, _) => { }, static (_, _) => { }, warnings).Translator;
+        ReadOnlyMemory<byte> payload = Bytes("\0\u0001v\u000F\0\0\0\0\0\0\0\0\0");
+
+        var command = Assert.Single(translator.Translate(new SourceChange(0, Arg.Command("RESTORE", "k", 0, payload, "REPLACE"))));
+
+        Assert.True(DumpFormat.HasValidChecksum(command[3].Span) && command[4].Is("REPLACE"));
     }
 
     [Fact]

@@ -22,14 +22,15 @@ public sealed class RoundTripTests : ProcessTestBase
         var (backup, commands) = (Folder.At("backup"), Folder.At("commands"));
         await RunAsync(sourceServer, "export", commands);
         await ReplayAsync(commands, targetServer.ClientPort);
-        AssertEqual(WithoutConsumerTimes(expected), WithoutConsumerTimes(StoreContent.Read(target, scripts)));
+        var replayed = StoreContent.Read(target, scripts);
+        StoreContent.AssertEqual(StoreContent.WithoutConsumerTimes(expected), StoreContent.WithoutConsumerTimes(replayed));
         Assert.Equal(indexes, StoreContent.ReadIndexes(target, "shared-alias"));
 
         target.RequireAll([["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]]);
         StoreContent.Fill(target, [.. new RandomDataset(seed + 1).Small(), .. new RandomDataset(seed + 1).Indexes()]);
         await RunAsync(sourceServer, "backup", backup);
         await RunAsync(targetServer, "restore", backup, "--force");
-        AssertEqual(expected, StoreContent.Read(target, scripts));
+        StoreContent.AssertEqual(expected, StoreContent.Read(target, scripts));
         Assert.Equal(indexes, StoreContent.ReadIndexes(target, "shared-alias"));
 
         await RunAsync(sourceServer, "export", Folder.At("from backup"), "--from", backup);
@@ -51,12 +52,4 @@ public sealed class RoundTripTests : ProcessTestBase
         Assert.Empty(
             (await replies.WaitAsync(Wait.Timeout)).Split("\r\n").Where(static line => line.StartsWith('-')).Distinct());
     }
-
-    private static List<string> WithoutConsumerTimes(List<string> lines) =>
-        lines.FindAll(static line => !line.StartsWith(StoreContent.ConsumerTimes, StringComparison.Ordinal));
-
-    private static void AssertEqual(List<string> expected, List<string> actual) => Assert.True(
-        expected.SequenceEqual(actual),
-        $"Missing:\n{string.Join('\n', expected.Except(actual).Take(10))}\n"
-        + $"Unexpected:\n{string.Join('\n', actual.Except(expected).Take(10))}");
 }

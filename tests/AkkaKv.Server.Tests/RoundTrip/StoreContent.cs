@@ -56,6 +56,14 @@ internal static class StoreContent
            select $"index {name} {string.Join(' ', definition.Select(static pair => pair.Value))} {found}",
     ];
 
+    public static List<string> WithoutConsumerTimes(List<string> lines) =>
+        lines.FindAll(static line => !line.StartsWith(ConsumerTimes, StringComparison.Ordinal));
+
+    public static void AssertEqual(List<string> expected, List<string> actual) => Assert.True(
+        expected.SequenceEqual(actual),
+        $"Missing:\n{string.Join('\n', expected.Except(actual).Take(10))}\n"
+        + $"Unexpected:\n{string.Join('\n', actual.Except(expected).Take(10))}");
+
     private static IEnumerable<string> Describe(RawClient client, string key, string name)
     {
         var header = client.RequireAll([["TYPE", key], ["PEXPIRETIME", key]]);

@@ -18,6 +18,8 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     /// <summary>The number of elements that can be copied in the time that one removal takes.</summary>
     private const int CopiesPerRemoval = 8;
 
+    private const byte PendingKind = 2;
+
     /// <summary>The groups by name, under owner 0. The data of each group has the group's number plus one as its owner.</summary>
     private static readonly NameTable Names = new(0, RecordBytes);
 
@@ -26,7 +28,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     private NameTable Consumers => new(Owner, StreamConsumer.RecordBytes);
 
     /// <summary>The pending entries, by id.</summary>
-    private TreeSection Pending => new(Owner, 2);
+    private TreeSection Pending => new(Owner, PendingKind);
 
     /// <summary>The pending ids, by consumer.</summary>
     private TreeSection Owned => new(Owner, 3);
@@ -68,6 +70,13 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     {
         for (var cursor = Names.First(all); Names.Has(cursor); cursor.MoveNext()) yield return Of(all, NameTable.NumberAt(cursor));
     }
+
+    /// <summary>Lists the pending entries that differ between two versions of the tree, with the numbers of their groups.</summary>
+    public static IEnumerable<(uint Group, StreamId Id)> FindChangedPending(Tree old, Tree current) =>
+        from change in TreeDiff.FindChanges(old, current)
+        let section = TreeSection.Of(change.Key.Span)
+        where section is { Owner: > 0, Kind: PendingKind }
+        select (section.Owner - 1, StreamId.Read(change.Key.Span[^StreamId.Bytes..]));
 
     public static bool TryFind(Tree all, ReadOnlySpan<byte> name, out StreamGroup group)
     {

@@ -17,6 +17,9 @@ internal readonly record struct TreeSection(uint Owner, byte Kind)
     /// <summary>Keys up to this length are built on the stack.</summary>
     private const int StackBufferBytes = 256;
 
+    /// <summary>Returns the section of an element's key.</summary>
+    public static TreeSection Of(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadUInt32BigEndian(key), key[sizeof(uint)]);
+
     /// <summary>Returns the key at a cursor without the section prefix.</summary>
     public static ReadOnlySpan<byte> KeyAt(in TreeCursor cursor) => cursor.Key[PrefixBytes..];
 

@@ -46,6 +46,12 @@ internal enum DumpType : byte
     /// <summary>The stream of Redis 8.8, in which each group also lists the pending entries that XNACK released.</summary>
     StreamWithReleased = 27,
 
+    /// <summary>A compact hash of Redis 8.10: the names of its fields, then a listpack with its template's id and the values.</summary>
+    NamesAndValuesInListPack = 29,
+
+    /// <summary>The same with a string for each value, and no id.</summary>
+    NamesAndValues = 31,
+
     /// <summary>The source code of a function library.</summary>
     Library = 245,
 }
@@ -53,12 +59,14 @@ internal enum DumpType : byte
 /// <summary>Maps RDB types to the packing of their elements.</summary>
 internal static class DumpTypes
 {
+    public static bool IsCompactHash(this DumpType type) => type is DumpType.NamesAndValuesInListPack or DumpType.NamesAndValues;
+
     /// <summary>Returns how the elements are packed, or null if each is a separate string.</summary>
     public static Packing? PackingOf(this DumpType type) => type switch
     {
         DumpType.ListInZipList or DumpType.ListInZipLists or DumpType.HashInZipList or DumpType.SortedSetInZipList => Packing.ZipList,
         DumpType.ListInListPacks or DumpType.SetInListPack or DumpType.HashInListPack or DumpType.SortedSetInListPack
-            or DumpType.TimesAndHashInListPack => Packing.ListPack,
+            or DumpType.TimesAndHashInListPack or DumpType.NamesAndValuesInListPack => Packing.ListPack,
         DumpType.SetInIntSet => Packing.IntSet,
         _ => null,
     };

@@ -3,10 +3,18 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.Operations.Rdb;
 
-/// <summary>Builds a DUMP payload.</summary>
-internal sealed class DumpWriter
+/// <summary>Builds a DUMP payload, or a part of an RDB file.</summary>
+/// <param name="output">Takes the bytes of a file while they are written, so that a value need not fit into memory twice.</param>
+internal sealed class DumpWriter(Action<ReadOnlySpan<byte>>? output = null)
 {
+    private const int BufferBytes = 64 * 1024;
+
     private readonly ArrayBufferWriter<byte> _dump = new();
+
+    public bool IsFile => output is not null;
+
+    /// <summary>In a file, the key of the next value. It follows the value's type.</summary>
+    public ReadOnlyMemory<byte>? Key { get; set; }
 
     public int Length => _dump.WrittenCount;
 
@@ -17,13 +25,28 @@ internal sealed class DumpWriter
     public ReadOnlyMemory<byte> WrittenMemory => _dump.WrittenMemory;
 
     /// <summary>Writes the RDB type of the value that follows.</summary>
-    public void WriteType(DumpType type) => _dump.Write([(byte)type]);
+    public void WriteType(DumpType type)
+    {
+        _dump.Write([(byte)type]);
+        if (Key is { } key) WriteString(key.Span);
+    }
 
     /// <summary>Writes a length or other unsigned number in the RDB length encoding.</summary>
     public void WriteNumber(long number) => _dump.Advance(DumpedLength.Write(_dump.GetSpan(DumpedLength.BytesMax), (ulong)number));
 
-    public void WriteString(ReadOnlySpan<byte> text) =>
+    public void WriteString(ReadOnlySpan<byte> text)
+    {
+        if (IsFile && text.Length > BufferBytes)
+        {
+            WriteNumber(text.Length);
+            Flush();
+            output!(text);
+            return;
+        }
+
         _dump.Advance(DumpedString.Write(_dump.GetSpan(DumpedLength.BytesMax + text.Length), text));
+        FlushIfFull();
+    }
 
     /// <summary>Writes a string of zeroes, which the caller may fill until the next write.</summary>
     public Span<byte> WriteZeroes(int length)
@@ -39,7 +62,11 @@ internal sealed class DumpWriter
     public void Reserve(int bytes) => _dump.GetSpan(bytes);
 
     /// <summary>Writes raw bytes without a length prefix.</summary>
-    public void WriteBytes(ReadOnlySpan<byte> bytes) => _dump.Write(bytes);
+    public void WriteBytes(ReadOnlySpan<byte> bytes)
+    {
+        _dump.Write(bytes);
+        FlushIfFull();
+    }
 
     public void WriteInt64(long value)
     {
@@ -56,5 +83,17 @@ internal sealed class DumpWriter
         BinaryPrimitives.WriteUInt64LittleEndian(_dump.GetSpan(sizeof(ulong)), Crc64.Compute(_dump.WrittenSpan));
         _dump.Advance(sizeof(ulong));
         return _dump.WrittenSpan;
+    }
+
+    /// <summary>Passes the rest of a file's bytes on.</summary>
+    public void Flush()
+    {
+        output!(_dump.WrittenSpan);
+        _dump.ResetWrittenCount();
+    }
+
+    private void FlushIfFull()
+    {
+        if (IsFile && Length >= BufferBytes) Flush();
     }
 }

@@ -32,6 +32,10 @@ internal ref struct DumpedElements
     private ReadOnlySpan<byte> _remaining;
     private PackedElements _packed;
 
+    /// <summary>The unread names of a compact hash, which precede its values: as strings, or in a listpack.</summary>
+    private ReadOnlySpan<byte> _names;
+    private PackedElements _packedNames;
+
     /// <summary>The number of unpacked elements, or of packed blocks, left to read.</summary>
     private ulong _left;
     private long _unpackedLeft;
@@ -50,8 +54,9 @@ internal ref struct DumpedElements
         if (type is DumpType.TimesAndHash or DumpType.TimesAndHashInListPack) isValid = TryReadInt64(out _timeBase) && _timeBase >= 0;
         _left = 1;
         var hasCount = _packing is null || type is DumpType.ListInZipLists or DumpType.ListInListPacks;
-        if (hasCount) isValid &= DumpedLength.TryRead(ref _remaining, out _left);
-        if (!isValid) Error = BadFormat;
+        if (type.IsCompactHash()) isValid = TryOpenCompactHash();
+        else if (hasCount) isValid &= DumpedLength.TryRead(ref _remaining, out _left);
+        if (!isValid) Error ??= BadFormat;
     }
 
     /// <summary>The error reply. If it is null after the last element, the collection is valid.</summary>
@@ -92,8 +97,38 @@ internal ref struct DumpedElements
         return Error;
     }
 
+    private bool TryOpenCompactHash()
+    {
+        const ulong PackedNames = 0, CountedNames = 1;
+        if (!DumpedLength.TryRead(ref _remaining, out var form)) return false;
+        if (form == PackedNames)
+        {
+            if (!TryReadString(out var names) || !PackedElements.TryOpen(Packing.ListPack, names, _limits.Features, out _packedNames))
+                return false;
+        }
+        else
+        {
+            if (form != CountedNames || !DumpedLength.TryRead(ref _remaining, out var count)) return false;
+            for (_names = _remaining; count > 0; count--)
+            {
+                if (!DumpedString.TryRead(ref _remaining, out _, _limits.Features)) return false;
+            }
+
+            _names = _names[..^_remaining.Length];
+        }
+
+        return _packing is null || (TryOpenPacked() && _packed.TryTake(out long _));
+    }
+
     private bool HasMore()
     {
+        if (_type.IsCompactHash())
+        {
+            if (Error is null && (_packedNames.HasMore || !_names.IsEmpty)) return true;
+            if (Work == 0 || _packed.HasMore || !_remaining.IsEmpty) Error ??= BadFormat;
+            return false;
+        }
+
         while (_packing is not null && !_packed.HasMore && _left > 0 && Error is null)
         {
             _left--;
@@ -123,7 +158,7 @@ internal ref struct DumpedElements
     private bool TryReadElement()
     {
         if (_type == DumpType.TimesAndHash && !TryReadLeadingExpiry()) return false;
-        if (!TryReadText(out var name)) return false;
+        if (!TryReadName(out var name)) return false;
         Name = name;
         if (_collection == ItemType.SortedSet) return TryReadScore();
         if (_collection != ItemType.Hash) return true;
@@ -139,10 +174,15 @@ internal ref struct DumpedElements
 
     private bool TryReadText(out ReadOnlySpan<byte> text) => _packing is null ? TryReadString(out text) : _packed.TryTake(out text);
 
-    private bool TryReadString(out ReadOnlySpan<byte> text)
+    private bool TryReadName(out ReadOnlySpan<byte> name) =>
+        _packedNames.HasMore ? _packedNames.TryTake(out name) : _names.IsEmpty ? TryReadText(out name) : TryRead(ref _names, out name);
+
+    private bool TryReadString(out ReadOnlySpan<byte> text) => TryRead(ref _remaining, out text);
+
+    private bool TryRead(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Features)) return false;
+        if (!DumpedString.TryRead(ref source, out var dumped, _limits.Features)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = LegacyErrors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text, _limits.Meter);

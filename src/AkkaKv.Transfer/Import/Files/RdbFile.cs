@@ -46,6 +46,8 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     /// <summary>The database that is selected where the replication stream continues, if the source is itself a replica.</summary>
     public int StreamDatabase { get; private set; }
 
+    private HashTemplates Templates => field ??= new(_scanner);
+
     private bool IsValkey => RdbVersion.IsValkey(_version);
 
     /// <summary>Loads everything up to and including the checksum.</summary>
@@ -70,6 +72,9 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
                     break;
                 case Opcode.ExpiryMilliseconds:
                     expireAt = _scanner.ReadInt64();
+                    break;
+                case (Opcode)HashTemplates.Opcode when !IsValkey:
+                    Templates.ReadTemplate();
                     break;
                 case >= Opcode.KeyMetadataOrSlotImport:
                     ReadRecord((Opcode)code);
@@ -170,7 +175,13 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
         var key = new SourceKey(database, ReadString(), expireAt);
         var encoding = (DumpType)code;
         var isModule = encoding == DumpType.Module;
-        if (DataTypeTable.Find(encoding, _version, isModule ? _scanner.PeekModuleId() : [], Features.Current) is { } type)
+        if (HashTemplates.IsHash(code) && !IsValkey)
+        {
+            var fits = Templates.TryReadHash(code, out encoding, out var content);
+            Add(key, encoding, DataTypeTable.Find(encoding, _version, [], Features.Current)!, fits, content);
+        }
+        else if (!encoding.IsCompactHash()
+            && DataTypeTable.Find(encoding, _version, isModule ? _scanner.PeekModuleId() : [], Features.Current) is { } type)
         {
             var fits = isModule ? _scanner.TryCaptureModule(out var content) : _scanner.TryCapture(encoding, type.Code, out content);
             Add(key, encoding, type, fits, content);

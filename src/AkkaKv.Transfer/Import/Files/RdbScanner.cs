@@ -41,6 +41,14 @@ internal sealed class RdbScanner(InputBuffer input)
         return EndCapture(out content);
     }
 
+    /// <summary>Consumes strings, like <see cref="TryCapture"/>.</summary>
+    public bool TryCaptureStrings(ulong count, out ReadOnlySpan<byte> content)
+    {
+        for (BeginCapture(); count > 0; count--)
+            SkipString();
+        return EndCapture(out content);
+    }
+
     /// <summary>Returns the id at the start of a module's value without consuming it.</summary>
     public ReadOnlySpan<byte> PeekModuleId() => input.Peek(SizeOfNextLength());
 

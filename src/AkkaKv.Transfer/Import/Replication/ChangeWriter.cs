@@ -14,15 +14,11 @@ namespace AkkaKv.Transfer;
 /// <param name="slots">The target's slots, of which it needs at least one; null if it is not in cluster mode.</param>
 internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings warnings, SlotSet? slots = null)
 {
-    private const int MarkerDatabase = Limits.DatabasesMax - 1;
-
-    /// <summary>The marker outlives this while expiry is held, and disappears by itself if the import is killed.</summary>
+    /// <summary>The marker outlives this while it is renewed or expiry is held, and goes by itself if the program is killed.</summary>
     private const string MarkerLifetimeMilliseconds = "600000";
 
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
-
-    private readonly string _marker = CreateMarker(slots ?? SlotSet.All);
 
     /// <summary>The number of the last transaction that was applied.</summary>
     private long _sequence;
@@ -30,23 +26,37 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
     /// <summary>True if the connection watches the marker, and the marker was last seen at <see cref="_sequence"/>.</summary>
     private bool _isWatching;
 
+    public int MarkerDatabase { get; init; } = Limits.DatabasesMax - 1;
+
+    /// <summary>Is a part of the marker's name.</summary>
+    public string Subcommand { get; init; } = "import";
+
+    private string Marker => field ??= CreateMarker(slots ?? SlotSet.All);
+
     /// <summary>Applies the units in order, each of them atomically unless it is too large for one transaction.</summary>
     /// <exception cref="IOException">The target refuses a change, or stays unavailable.</exception>
     public void Write(IReadOnlyList<List<SourceChange>> units)
     {
-        if (units.Count == 0 || TryApply([.. units.SelectMany(static unit => unit)]) is not { } refusal)
+        if (units.Count == 0 || TryApply([.. units.SelectMany(static unit => unit)]) is not var (culprit, refusal))
             return;
         if (units is [var only])
         {
             // Errors about the size of a transaction name it. Any other error is about one of its commands.
             if (only.Count == 1 || !refusal.Contains("transaction", StringComparison.Ordinal))
-                throw Refused(only[0], refusal);
-            warnings.Add("A command or transaction of the source was too large for one transaction here, and was applied in parts.");
+                throw Refused(culprit, refusal);
+            warnings.Add("A command or transaction of the source was too large for one of the target, and was applied in parts.");
             units = [only[..(only.Count / 2)], only[(only.Count / 2)..]];
         }
 
         Write([.. units.Take(units.Count / 2)]);
         Write([.. units.Skip(units.Count / 2)]);
+    }
+
+    /// <exception cref="IOException">The target has lost writes, or stays unavailable.</exception>
+    public void RenewMarker()
+    {
+        if (TryApply([]) is var (culprit, refusal))
+            throw Refused(culprit, refusal);
     }
 
     /// <summary>Removes the marker. If the target is unavailable, the marker expires instead.</summary>
@@ -55,19 +65,19 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         try
         {
             if (_sequence > 0)
-                target.ExecuteAll([Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("DEL", _marker)]);
+                target.ExecuteAll([Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("DEL", Marker)]);
         }
         catch (ServerLostException)
         {
-            warnings.Add($"The key '{_marker}' was left in database {MarkerDatabase}. It expires within ten minutes.");
+            warnings.Add($"The key '{Marker}' was left in database {MarkerDatabase}. It expires within ten minutes.");
         }
     }
 
-    private static string CreateMarker(SlotSet slots)
+    private string CreateMarker(SlotSet slots)
     {
         while (true)
         {
-            if ($"akkakv:import:{Guid.NewGuid():N}" is var name && slots.Contains(HashSlot.Of(Arg.Of(name).Span)))
+            if ($"akkakv:{Subcommand}:{Guid.NewGuid():N}" is var name && slots.Contains(HashSlot.Of(Arg.Of(name).Span)))
                 return name;
         }
     }
@@ -78,7 +88,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         new($"The target refused {string.Join(' ', change.Command.Take(2).Select(static argument => Arg.Quote(argument.Span)))}: {error}");
 
     /// <summary>Returns null when the changes have been applied, or the error with which the target refused all of them.</summary>
-    private string? TryApply(List<SourceChange> changes)
+    private (SourceChange Culprit, string Error)? TryApply(List<SourceChange> changes)
     {
         var steps = BuildTransaction(changes);
         var commands = steps.ConvertAll(static step => step.Command);
@@ -94,7 +104,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
 
                 // The WATCH for the next batch travels with this one. It is confirmed before that batch is sent, as it must be.
                 _isWatching = false;
-                var replies = target.ExecuteAll([Arg.Command("MULTI"), .. commands, Arg.Command("EXEC"), Arg.Command("WATCH", _marker)]);
+                var replies = target.ExecuteAll([Arg.Command("MULTI"), .. commands, Arg.Command("EXEC"), Arg.Command("WATCH", Marker)]);
                 var outcome = replies[^2];
                 if (outcome.Kind == RespKind.Array)
                 {
@@ -106,7 +116,11 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
 
                 var error = replies.FirstOrDefault(static reply => reply.IsError);
                 if (outcome.IsError && !error!.IsWorthRepeating())
-                    return isInDoubt ? throw Refused(changes[0], error!.Text) : error!.Text;
+                {
+                    var culprit = steps.Where((_, i) => replies[1 + i].IsError).Concat(changes).Concat(steps).First();
+                    return isInDoubt ? throw Refused(culprit, error!.Text) : (culprit, error!.Text);
+                }
+
                 isInDoubt |= outcome.IsUncertain();
                 problem = error?.Text ?? "the transaction was aborted";
             }
@@ -132,7 +146,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         // The connection may be a new one. In cluster mode, it could not combine the marker with keys of other slots.
         ReadOnlyMemory<byte>[][] setup = slots is null ? [] : [Arg.Command("STAGE", "CROSSSLOT")];
         var replies = target.ExecuteAll(
-            [.. setup, Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", _marker), Arg.Command("GET", _marker)]);
+            [.. setup, Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", Marker), Arg.Command("GET", Marker)]);
         if (replies.FirstOrDefault(static reply => reply.IsError) is { } error)
         {
             throw error.IsWorthRepeating()
@@ -141,7 +155,9 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         }
 
         var value = RespNumber.TryParse(replies[^1].Bytes.Span, out var number) ? number : 0;
-        return value >= _sequence ? value : throw new IOException($"Another client removed the key '{_marker}' from the target.");
+        return value >= _sequence
+            ? value
+            : throw new IOException($"Another client removed the key '{Marker}' from the target, or the target has lost writes.");
     }
 
     /// <summary>Returns the commands between MULTI and EXEC.</summary>
@@ -150,8 +166,8 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         var steps = new List<SourceChange>();
         var database = MarkerDatabase;
         if (changes.Any(static change => change.Command[0].Is("SWAPDB"))) // It would carry the marker to another database.
-            changes = [new SourceChange(MarkerDatabase, Arg.Command("DEL", _marker)), .. changes];
-        var setMarker = Arg.Command("SET", _marker, $"{_sequence + 1}", "PX", MarkerLifetimeMilliseconds);
+            changes = [new SourceChange(MarkerDatabase, Arg.Command("DEL", Marker)), .. changes];
+        var setMarker = Arg.Command("SET", Marker, $"{_sequence + 1}", "PX", MarkerLifetimeMilliseconds);
         foreach (var change in changes.Append(new SourceChange(MarkerDatabase, setMarker)))
         {
             if (change.Database != database)

@@ -1,13 +1,16 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Backups;
 using AkkaKv.RespClient;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Transfer;
 
 /// <summary>
-/// Converts a point-in-time snapshot into commands that <c>redis-cli --pipe</c> can replay. The snapshot is streamed, so the program holds
-/// one key in memory at a time.
+/// Converts a point-in-time snapshot into commands that <c>redis-cli --pipe</c> can replay, or into an RDB file. The snapshot is streamed,
+/// so the program holds one key in memory at a time.
 /// </summary>
 /// <param name="servers">The cluster that provides the snapshot.</param>
 /// <param name="backup">A backup to read instead; null to ask the servers.</param>
@@ -19,6 +22,8 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, BackupLoca
     /// <summary>True to leave out the shards that are down.</summary>
     public bool AllowsPartial { get; init; }
 
+    public bool WritesRdb { get; init; }
+
     /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
     /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the backup is damaged.</exception>
@@ -29,7 +34,8 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, BackupLoca
         var directory = file == StandardOutput ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file))!;
         using var snapshot = backup is null ? Download(directory) : backup.Open();
         var (keys, content) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
-        log.WriteLine($"Exported {keys} keys {content.Origin}. Load them with `redis-cli --pipe`.");
+        var advice = WritesRdb ? "Start Redis with the file as its dump.rdb." : "Load them with `redis-cli --pipe`.";
+        log.WriteLine($"Exported {keys} keys {content.Origin}. {advice}");
         LiveBackup.ReportMissing(content, log);
     }
 
@@ -75,7 +81,26 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, BackupLoca
         }
     }
 
-    private (long Keys, BackupContent Content) Export(Stream snapshot, Stream output)
+    private (long Keys, BackupContent Content) Export(Stream snapshot, Stream output) =>
+        WritesRdb ? WriteRdb(snapshot, output) : WriteCommands(snapshot, output);
+
+    private (long Keys, BackupContent Content) WriteRdb(Stream snapshot, Stream output)
+    {
+        using var writer = new RdbWriter(output.Write);
+        var content = Read(snapshot, Write, "Exporting");
+        writer.Complete();
+        output.Flush();
+        return (writer.Keys, content);
+
+        void Write(int database, Item item, long now)
+        {
+            if (database == Databases.SystemDatabase && IndexTable.Table.HasName(item.Key))
+                log.WriteLine("Warning: An RDB file does not carry the search indexes. Create them again, or export commands.");
+            writer.Write(database, item, now);
+        }
+    }
+
+    private (long Keys, BackupContent Content) WriteCommands(Stream snapshot, Stream output)
     {
         var writer = new CommandWriter(commands =>
         {

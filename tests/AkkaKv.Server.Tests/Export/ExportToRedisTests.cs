@@ -1,0 +1,52 @@
+using System.Net;
+using AkkaKv.Server.Tests.RoundTrip;
+
+namespace AkkaKv.Server.Tests.Export;
+
+/// <summary>Needs Redis 8, whose <c>redis-server</c> the variable names, with <c>redis-cli</c> beside it.</summary>
+public sealed class ExportToRedisTests : ExportTestBase
+{
+    private const string Variable = "REDIS_SERVER";
+
+    [HeavyFact]
+    public async Task Redis_that_has_followed_equals_one_that_loads_the_file_of_redis_cli()
+    {
+        var program = Environment.GetEnvironmentVariable(Variable);
+        Prerequisite.Require(string.IsNullOrEmpty(program) ? $"{Variable} does not name the redis-server of Redis 8" : null);
+        var (server, dataset, changes) = (await StartServerAsync(), new RandomDataset(seed: 3), new LargeValueChanges(seed: 3));
+        using var source = StoreContent.Connect(server);
+        StoreContent.Fill(source, [.. dataset.Small(), .. dataset.Large(), .. changes.Fill()]);
+        var (port, following) = await StartRedisAsync(program!, "following.rdb");
+        var export = await FollowAsync(server.Address, port);
+        await ChangeAsync(source, changes, rounds: 300);
+        await StopAsync(export);
+
+        var cli = Path.Combine(Path.GetDirectoryName(program)!, "redis-cli");
+        var (isFetched, output) = ChildProcess.TryRun(cli, "-p", $"{server.ClientPort}", "--rdb", Folder.At("fetched.rdb"));
+        Assert.True(isFetched, output);
+        var (_, loading) = await StartRedisAsync(program!, "fetched.rdb");
+
+        Assert.Equal(loading.Require("DEBUG", "DIGEST").Text, following.Require("DEBUG", "DIGEST").Text);
+        var loaded = StoreContent.WithoutConsumerTimes(StoreContent.Read(loading, []));
+        StoreContent.AssertEqual(loaded, StoreContent.WithoutConsumerTimes(StoreContent.Read(following, [])));
+
+        // Redis describes streams and libraries with fields of its own.
+        StoreContent.AssertEqual(StoreContent.Read(source, []).FindAll(IsValue), loaded.FindAll(IsValue));
+
+        static bool IsValue(string line) => line.Split(' ') is ["key" or "value" or "field" or "consumer", not "times", ..];
+    }
+
+    private async Task<(int Port, RawClient Client)> StartRedisAsync(string program, string file)
+    {
+        var port = FreePorts.Take(1)[0];
+        var redis = Own(new ChildProcess(
+        [
+            program, "--bind", "127.0.0.1", "--port", $"{port}", "--dir", Folder.Root, "--dbfilename", file, "--save", "",
+            "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes",
+        ]));
+        await redis.WaitForOutputAsync("Ready to accept connections");
+        var client = Own(new RawClient(new IPEndPoint(IPAddress.Loopback, port)) { ArgumentEncoding = System.Text.Encoding.Latin1 });
+        client.Require("HELLO", "3");
+        return (port, client);
+    }
+}
