@@ -72,7 +72,7 @@ groups:
       - alert: AkkaKvArchiveBehind
         expr: >-
           time() - max by (job) (akkakv_last_backup_timestamp_seconds) > 180
-          and max by (job) (max_over_time(changes(akkakv_last_backup_timestamp_seconds[5m])[26h:2m])) >= 3
+          and max by (job) (max_over_time(changes(akkakv_last_backup_timestamp_seconds[5m])[26h:2m])) >= 2
         for: 30s
         labels: { severity: critical }
         annotations:

@@ -39,6 +39,7 @@ public sealed class ArchiveSegmentTests
     [Theory]
     [InlineData("1-3 4-9", "1-9")]
     [InlineData("1-9 2-3 5-12", "1-12")]
+    [InlineData("1-3 4-3 4-3 4-5 8-7", "1-5 8-7")]
     [InlineData("1-3 5-9 10-10", "1-3 5-10")]
     public void Overlapping_segments_are_joined_and_gaps_remain(string segments, string expected)
     {

@@ -11,27 +11,26 @@ namespace AkkaKv.Gateway.Backups;
 /// <param name="Time">The server's time before it looked, in Unix milliseconds.</param>
 /// <param name="First">The oldest entry in the server's log; 0 if there is none.</param>
 internal sealed record CommittedPosition(
-    ClusterId Cluster, LogIndex Index, string Epoch, StateChecksum? Checksum, long Time, bool HasKeys, LogIndex First)
+    ClusterId Cluster, LogIndex Index, string Epoch, StateChecksum? Checksum, long Time, LogIndex First)
 {
-    public static CommittedPosition Of(KeyValueState state, long time) => new(
-        state.Cluster, state.AppliedIndex, TextOf(state.Applied.Epoch), state.Checksum, time,
-        Enumerable.Range(0, Limits.DatabasesMax).Any(database => state.TableOf(database)?.Count > 0), LogIndex.Zero);
+    public static CommittedPosition Of(KeyValueState state, long time) =>
+        new(state.Cluster, state.AppliedIndex, TextOf(state.Applied.Epoch), state.Checksum, time, LogIndex.Zero);
 
     public static string TextOf(Epoch epoch) =>
         string.Create(CultureInfo.InvariantCulture, $"{epoch.Round}.{epoch.Ordinal}.{epoch.Nonce:x}");
 
     /// <summary>Returns null for any other reply. A later release may add elements.</summary>
     public static CommittedPosition? TryParse(RespValue reply) =>
-        reply is { Kind: RespKind.Array, Items: [var cluster, var index, var epoch, var checksum, var time, var hasKeys, var first, ..] }
+        reply is { Kind: RespKind.Array, Items: [var cluster, var index, var epoch, var checksum, var time, var first, ..] }
         && Guid.TryParse(cluster.Text, out var id)
             ? new(
                 new ClusterId(id), new LogIndex(index.Integer), epoch.Text, checksum.IsNull ? null : new((ulong)checksum.Integer),
-                time.Integer, hasKeys.Integer != 0, new LogIndex(first.Integer))
+                time.Integer, new LogIndex(first.Integer))
             : null;
 
     public void WriteTo(ReplyWriter reply)
     {
-        reply.Array(7);
+        reply.Array(6);
         reply.Bulk(Cluster.ToString());
         reply.Integer(Index.Value);
         reply.Bulk(Epoch);
@@ -40,7 +39,6 @@ internal sealed record CommittedPosition(
         else
             reply.Null();
         reply.Integer(Time);
-        reply.Integer(HasKeys ? 1 : 0);
         reply.Integer(First.Value);
     }
 }

@@ -9,6 +9,8 @@ namespace AkkaKv.Server.Commands;
 /// <summary>The options of <c>backup</c> that write or inspect the archived log of a series.</summary>
 internal sealed class ArchiveCommandLine
 {
+    private const int IntervalSecondsMax = 60;
+
     private static readonly (string Name, double Factor)[] TimeUnits = [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3600), ("d", 86_400)];
     private static readonly (string Name, double Factor)[] SizeUnits = [("MiB", 1 << 20), ("GiB", 1 << 30)];
 
@@ -35,6 +37,8 @@ internal sealed class ArchiveCommandLine
         {
             if (!IsGiven(_follow) && settings.FirstOrDefault(IsGiven) is { } orphan)
                 parsed.AddError($"{orphan.Name} requires --follow");
+            if (parsed.GetResult(_interval) is { Tokens: [var interval] } && ParseQuantity(interval.Value, TimeUnits) > IntervalSecondsMax)
+                parsed.AddError($"--interval may be at most {IntervalSecondsMax}s, because the alert expects progress every minute");
             if (modes.FirstOrDefault(IsGiven) is not { } mode)
                 return;
             if (parsed.GetResult(file)?.Tokens is [var token] && !Path.EndsInDirectorySeparator(token.Value))
@@ -71,22 +75,28 @@ internal sealed class ArchiveCommandLine
     /// <summary>Declares an option for a positive number with a unit. The unit of a bare number would be a guess.</summary>
     private static Option<double?> Quantity(string name, string helpName, (string Name, double Factor)[] units, string description)
     {
-        const double NumberMax = 100_000;
         return new(name) { Description = description, HelpName = helpName, CustomParser = Parse };
 
         double? Parse(ArgumentResult parsed)
         {
-            var text = parsed.Tokens[0].Value;
-            foreach (var (unit, factor) in units.Where(unit => text.EndsWith(unit.Name, StringComparison.Ordinal)))
-            {
-                if (double.TryParse(text[..^unit.Length], CultureInfo.InvariantCulture, out var number) && number is > 0 and <= NumberMax)
-                    return number * factor;
-            }
-
-            var names = string.Join(", ", units.Select(static unit => unit.Name));
-            parsed.AddError($"{name} needs a positive number and one of the units {names}, not '{text}'");
-            return null;
+            var (text, names) = (parsed.Tokens[0].Value, string.Join(", ", units.Select(static unit => unit.Name)));
+            var quantity = ParseQuantity(text, units);
+            if (quantity is null)
+                parsed.AddError($"{name} needs a positive number and one of the units {names}, not '{text}'");
+            return quantity;
         }
+    }
+
+    private static double? ParseQuantity(string text, (string Name, double Factor)[] units)
+    {
+        const double NumberMax = 100_000;
+        foreach (var (unit, factor) in units.Where(unit => text.EndsWith(unit.Name, StringComparison.Ordinal)))
+        {
+            if (double.TryParse(text[..^unit.Length], CultureInfo.InvariantCulture, out var number) && number is > 0 and <= NumberMax)
+                return number * factor;
+        }
+
+        return null;
     }
 
     private ArchiveOptions ReadOptions(ParseResult parsed)

@@ -13,41 +13,36 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
     /// <exception cref="IOException">The series cannot be read, or a backup is damaged.</exception>
     public void List()
     {
-        var backups = ReadBackups();
-        BaseBackup? first = null;
-        var (count, until) = (0, 0L);
-        foreach (var (backup, next) in backups.Zip(backups.Skip(1).Append(null)))
+        var spans = new List<(long From, long? To, string Text)>();
+        foreach (var span in ReadBackups().SelectMany(SpansOf))
         {
-            (first, count) = (first ?? backup, count + 1);
-            until = Math.Max(until, Math.Max(backup.From, backup.Parts.Min(part => RangeAfter(part)?.Until ?? 0)));
-            if (next?.Store == backup.Store && (until >= next.From || Reaches(backup, next)))
-                continue;
-            var files = count == 1 ? "1 backup" : $"{count} backups";
-            output.WriteLine($"{TextFormat.Time(first.From)} to {TextFormat.Time(until)}  recoverable: store {first.Store}, {files}");
-            if (next is not null ? until < next.From : backup.Parts.Any(HasGapAfter))
-                output.WriteLine($"{TextFormat.Time(until)} to {(next is null ? $"{"the end",-24}" : TextFormat.Time(next.From))}  gap");
-            (first, count, until) = (null, 0, 0);
+            if (spans is [.., var last] && last.Text == span.Text && last.To >= span.From)
+                spans[^1] = last with { To = span.To };
+            else
+                spans.Add(span);
         }
 
+        foreach (var (from, to, text) in spans)
+            output.WriteLine($"{TextFormat.Time(from)} to {(to is { } time ? TextFormat.Time(time) : "the end"),-24}  {text}");
         ThrowIfProblems();
     }
 
-    /// <summary>Replays the log from each backup to the next, and verifies that the result could be restored.</summary>
+    /// <summary>Recovers the time of each backup from the one before it, and the newest data, as a restore would.</summary>
     /// <exception cref="IOException">The series cannot be read, or has a gap or a damaged file.</exception>
     public void Check()
     {
-        var backups = ReadBackups();
-        foreach (var (backup, next) in backups.Zip(backups.Skip(1).Append(null)))
+        foreach (var (backup, next) in ReadBackups())
         {
+            // A series of plain backups promises nothing between them.
+            var isContinued = next?.IsRelatedTo(backup) == true && backup.Parts.Any(part => RangesOf(part).Count > 0);
+            var end = isContinued ? new RecoveryPoint(Timestamp: next!.From - 1) { Text = $"{next.Location}" } : RecoveryPoint.End;
             try
             {
-                foreach (var (number, part) in backup.Parts.Index())
-                    Check(backup, new ShardReplay(backup, number, part.Cluster, output), next?.Find(part.Cluster));
-                foreach (var added in next?.Parts.Where(part => next.Store == backup.Store && backup.Find(part.Cluster) is null) ?? [])
-                {
-                    if (RangesOf(added.Cluster) is [{ First.Value: 1 }, ..])
-                        Check(backup, new ShardReplay(backup, part: null, added.Cluster, output), added);
-                }
+                var result = ArchiveRecovery.Replay(backup, end, TextWriter.Null);
+                using var replayed = result.Replayed;
+                using var content = result.Open();
+                var time = BackupFile.Verify(result.Path, content, needsAllSlots: true).Parts.Max(static part => part.Timestamp);
+                output.WriteLine($"{backup.Location}: verified up to {TextFormat.Time(time)}.");
             }
             catch (InvalidBackupException problem)
             {
@@ -59,21 +54,25 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
         output.WriteLine($"{series.Directory} has no gap and no damage.");
     }
 
-    private void Check(BaseBackup backup, ShardReplay replay, SnapshotHead? next)
+    private IEnumerable<(long From, long? To, string Text)> SpansOf((BaseBackup Backup, BaseBackup? Next) pair)
     {
-        // A series of plain backups promises nothing between them.
-        var end = next is null || RangesOf(replay.Cluster).Count == 0 ? RecoveryPoint.End : new RecoveryPoint(next.Position.Index.Value);
-        replay.Run(end, view =>
+        var (backup, next) = pair;
+        var isRelated = next?.IsRelatedTo(backup) == true;
+        var until = Math.Max(backup.From, backup.Parts.Min(part => RangeAfter(part)?.Until ?? 0));
+        if (isRelated && !next!.Parts.Select(static part => part.Cluster).SequenceEqual(backup.Parts.Select(static part => part.Cluster)))
         {
-            BackupFile.VerifyInPassing(sink => PointInTimeBackup.WriteSnapshot(view, sink), static _ => { }, needsAllSlots: false);
-            var shard = view.Shard is { } own ? $", shard {own.Id}" : "";
-            var entry = PointInTimeBackup.Describe(view.Position.Index, view.Timestamp);
-            output.WriteLine($"{backup.Location}{shard}: verified up to {entry}.");
-        });
+            yield return (backup.From, next.From, "the shards change; --check shows what is recoverable");
+            yield break;
+        }
+
+        until = isRelated && until >= next!.From - 1 ? next.From : until;
+        yield return (backup.From, until, $"recoverable: store {backup.Parts[0].Cluster}");
+        if (next is not null ? until < next.From : backup.Parts.Any(HasGapAfter))
+            yield return (until, next?.From, "gap");
     }
 
-    /// <summary>Returns the backups that can be read, oldest first.</summary>
-    private List<BaseBackup> ReadBackups()
+    /// <summary>Returns the backups that can be read, oldest first, each with the next.</summary>
+    private List<(BaseBackup Backup, BaseBackup? Next)> ReadBackups()
     {
         var (files, backups) = (series.NewestFirst(), new List<BaseBackup>());
         if (files.Count == 0)
@@ -90,22 +89,19 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
             }
         }
 
-        return backups;
+        return [.. backups.Zip(backups.Skip(1).Append(null))];
     }
 
-    private List<SegmentName> RangesOf(ClusterId cluster) => _ranges.TryGetValue(cluster, out var ranges)
+    private List<SegmentName> RangesOf(SnapshotHead part) => _ranges.TryGetValue(part.Cluster, out var ranges)
         ? ranges
-        : _ranges[cluster] = LogArchive.Join(new LogArchive(series, cluster).ListAfter(LogIndex.Zero));
+        : _ranges[part.Cluster] = LogArchive.Join(new LogArchive(series, part.Cluster).ListFrom(LogIndex.Zero));
 
     /// <summary>Returns the entries without a gap that continue a part of a backup; null if there are none.</summary>
     private SegmentName? RangeAfter(SnapshotHead part) =>
-        RangesOf(part.Cluster).Find(range => range.First <= part.Position.Index.Next && range.Last > part.Position.Index);
+        RangesOf(part).Find(range => range.First <= part.Position.Index.Next && range.Last >= part.Position.Index);
 
     private bool HasGapAfter(SnapshotHead part) =>
-        RangesOf(part.Cluster) is [.., var last] && last.Last > part.Position.Index && last != RangeAfter(part);
-
-    private bool Reaches(BaseBackup backup, BaseBackup next) => backup.Parts.All(
-        part => next.Find(part.Cluster) is not { } later || (RangeAfter(part)?.Last ?? part.Position.Index) >= later.Position.Index);
+        RangesOf(part) is [.., var last] && last.Last > part.Position.Index && last != RangeAfter(part);
 
     private void Report(InvalidBackupException problem)
     {

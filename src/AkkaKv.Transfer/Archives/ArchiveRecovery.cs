@@ -9,8 +9,8 @@ namespace AkkaKv.Transfer;
 /// </summary>
 internal sealed class ArchiveRecovery
 {
-    /// <summary>How far recovery goes back by itself to a time at which every slot had an owner.</summary>
-    private const long StepBackMillisecondsMax = 10_000;
+    /// <summary>How far the result may fall short of the requested time, because shards are not archived at one instant.</summary>
+    private const long SkewMillisecondsMax = 10_000;
 
     private readonly BaseBackup _backup;
     private readonly TextWriter _output;
@@ -38,8 +38,14 @@ internal sealed class ArchiveRecovery
             throw new IOException("--until: each shard has a log of its own, so an index or an id does not apply. Name a time.");
         if (!Precedes(backup, end))
             throw new IOException($"--until is before the end of {source}, at {TextFormat.Time(backup.From)}. Name an earlier backup.");
-        return new ArchiveRecovery(backup, output).Run(end == RecoveryPoint.End ? end : end with { Text = until });
+        return Replay(backup, end == RecoveryPoint.End ? end : end with { Text = until }, output, isUneven: until is not null);
     }
+
+    /// <summary>Returns the backup to read.</summary>
+    /// <param name="isUneven">True if the logs of the shards may end at very different times.</param>
+    /// <exception cref="IOException">The archive does not cover the recovery point, or is damaged.</exception>
+    public static BackupLocation Replay(BaseBackup backup, RecoveryPoint end, TextWriter output, bool isUneven = false) =>
+        new ArchiveRecovery(backup, output).Run(end, isUneven);
 
     private static bool Precedes(BaseBackup backup, RecoveryPoint end) =>
         backup.Parts.All(part => end.Reaches(part.Position.Index, part.Timestamp));
@@ -56,9 +62,9 @@ internal sealed class ArchiveRecovery
 
         // An index has a meaning only in the log of the newest store.
         BaseBackup? first = null;
-        foreach (var backup in series.NewestFirst().Where(file => BaseBackup.TimeOf(file) <= end.Timestamp).Select(BaseBackup.Read))
+        foreach (var backup in series.NewestFirst().Select(BaseBackup.Read))
         {
-            if (end.IsIndex && backup.Store != (first ??= backup).Store)
+            if (end.IsIndex && !backup.IsRelatedTo(first ??= backup))
                 break;
             if (!Precedes(backup, end) && !(end.IsIndex && backup.Parts.Count > 1))
                 continue;
@@ -69,21 +75,29 @@ internal sealed class ArchiveRecovery
         throw new IOException($"--until is before all backups in {series.Directory}. See `akkakv backup {series.Directory} --list`.");
     }
 
-    private BackupLocation Run(RecoveryPoint end)
+    private BackupLocation Run(RecoveryPoint end, bool isUneven)
     {
-        if (end == RecoveryPoint.End && _shards.TrueForAll(static shard => shard.Segments.Count == 0))
+        if (end == RecoveryPoint.End && !_shards.Exists(static shard => shard.HasEntries))
             return _backup.Location;
         var file = Write(end, mayEndEarly: false);
+        if (end == RecoveryPoint.End && !isUneven && FindEarlyEnd() is { } early)
+        {
+            file.Dispose();
+            throw new InvalidBackupException(
+                $"The archived log of shard {early.Last!.Id} ends at {TextFormat.Time(early.Until)}, long before that of another shard. "
+                + "Pass that time to --until, or pass `--until end` for the newest data of each shard.");
+        }
+
         if (FindMismatch(long.MaxValue) is { } mismatch)
         {
             // Each shard's log ends at another instant, and a moving slot is briefly in no shard.
             file.Dispose();
             var time = _shards.SelectMany(static shard => shard.History.Skip(1)).Select(static change => change.Timestamp - 1)
                 .OrderDescending().Cast<long?>().FirstOrDefault(time => FindMismatch(time!.Value) is null)
-                ?? throw new IOException($"The archived logs of the shards do not fit together: {mismatch}.");
-            if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - StepBackMillisecondsMax)
+                ?? throw new InvalidBackupException($"The archived logs of the shards do not fit together: {mismatch}.");
+            if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - SkewMillisecondsMax)
             {
-                throw new IOException(
+                throw new InvalidBackupException(
                     $"The archived logs of the shards do not fit together: {mismatch}. The last time that can be recovered from "
                     + $"{_backup.Location} is {TextFormat.Time(time)}.");
             }
@@ -93,6 +107,14 @@ internal sealed class ArchiveRecovery
         }
 
         return _backup.Location with { Replayed = file };
+    }
+
+    /// <summary>Returns a shard whose log ends more than two intervals of the archiver, and some seconds, before another's.</summary>
+    private ShardReplay? FindEarlyEnd()
+    {
+        var longest = _shards.MaxBy(static shard => shard.Until)!;
+        var time = Math.Min(longest.Until - SkewMillisecondsMax, longest.Segments.TakeLast(3).Min(static name => (long?)name.Until) ?? 0);
+        return _shards.Where(shard => shard.HasSlots && shard.Until < time).MinBy(static shard => shard.Until);
     }
 
     /// <summary>Returns why the shards did not hold every slot exactly once at a time; null if they did, or without shards.</summary>

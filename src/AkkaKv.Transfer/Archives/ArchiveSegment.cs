@@ -77,9 +77,9 @@ internal sealed class ArchiveSegment(ClusterId cluster)
         return segment;
     }
 
-    /// <summary>Appends encoded entries, whose memory it keeps.</summary>
+    /// <summary>Appends at least one encoded entry, keeps their memory, and returns the position of the last.</summary>
     /// <exception cref="InvalidDataException">They are malformed, or not consecutive.</exception>
-    public void Add(ReadOnlyMemory<byte> entries)
+    public LogPosition Add(ReadOnlyMemory<byte> entries)
     {
         while (!entries.IsEmpty)
         {
@@ -94,6 +94,8 @@ internal sealed class ArchiveSegment(ClusterId cluster)
             Until = Math.Max(Until, entry!.Timestamp - 1); // The next entry may have the same timestamp.
             entries = entries[length..];
         }
+
+        return _entries[^1].Position;
     }
 
     /// <summary>Records that the log had no acknowledged write after the last entry at a time.</summary>

@@ -18,15 +18,15 @@ internal sealed class ArchiveSpool(BackupSeries series, long bytesMax, TextWrite
     private readonly BlockingCollection<Spooled> _queue = [];
     private long _bytes;
 
-    /// <exception cref="IOException">The spool has no room. The caller keeps the segment, and tries again later.</exception>
     /// <param name="onStored">Is called when this segment and all before it are stored.</param>
-    public void Add(ClusterId cluster, ArchiveSegment segment, Action onStored)
+    /// <exception cref="IOException">The spool has no room. The caller keeps the segment, and tries again later.</exception>
+    public void Add(ClusterId cluster, SegmentName name, ArchiveSegment segment, Action onStored)
     {
         var waiting = Volatile.Read(ref _bytes);
         if (waiting >= bytesMax)
             throw new IOException($"{TextFormat.Bytes(waiting)} of it wait to be stored, which is all that --spool-size allows.");
-        var (name, content) = segment.Entries.Count == 0 ? (null, []) : (segment.Name, segment.Encode());
-        var staysInMemory = waiting < MemoryBytesMax || name is null;
+        var content = name.IsEmpty ? [] : segment.Encode();
+        var staysInMemory = waiting < MemoryBytesMax || name.IsEmpty;
         var file = staysInMemory ? null : LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink => sink(content));
         Interlocked.Add(ref _bytes, content.Length);
         _queue.Add(new Spooled(cluster, name, file is null ? content : null, file, onStored));
@@ -40,7 +40,7 @@ internal sealed class ArchiveSpool(BackupSeries series, long bytesMax, TextWrite
         var step = new RepeatedStep("Storing the log", output);
         foreach (var next in _queue.GetConsumingEnumerable())
         {
-            while (next.Name is not null && !step.Try(() => Store(next)))
+            while (!step.Try(() => Store(next)))
                 Thread.Sleep(RetryPause);
             next.OnStored();
         }
@@ -57,11 +57,10 @@ internal sealed class ArchiveSpool(BackupSeries series, long bytesMax, TextWrite
             file.ReadExactly(content);
         }
 
-        new LogArchive(series, segment.Cluster).Write(segment.Name!, content);
+        new LogArchive(series, segment.Cluster).Write(segment.Name, content);
         segment.File?.Dispose();
         Interlocked.Add(ref _bytes, -content.Length);
     }
 
-    /// <param name="Name">Null if the store had no new entries.</param>
-    private sealed record Spooled(ClusterId Cluster, SegmentName? Name, byte[]? Content, FileStream? File, Action OnStored);
+    private sealed record Spooled(ClusterId Cluster, SegmentName Name, byte[]? Content, FileStream? File, Action OnStored);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -17,7 +18,9 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
     private static readonly TimeSpan DiscoveryIntervalMax = TimeSpan.FromSeconds(2);
 
     private readonly TextWriter _output = TextWriter.Synchronized(output);
-    private readonly List<Task<bool>> _readers = [];
+
+    /// <summary>Also has the stores that have left the deployment.</summary>
+    private readonly Dictionary<ClusterId, Task<bool>> _readers = [];
 
     /// <summary>The current shards, in the order of their ids.</summary>
     private volatile ImmutableList<ShardArchiver> _shards = [];
@@ -25,86 +28,89 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
     /// <exception cref="IOException">It cannot start, cannot continue the archive, or has not stored everything at its end.</exception>
     public void Run(CancellationToken cancellation)
     {
-        var series = open();
-        var bases = new BaseKeeper(servers, series, options, ReadProgress, _output);
-        bases.Open();
-        var map = DeploymentDiscovery.DiscoverReachable(servers);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var (spool, token) = (new ArchiveSpool(open(), options.SpoolBytes, _output), stop.Token);
+        var (series, spool, token) = (open(), new ArchiveSpool(open(), options.SpoolBytes, _output), stop.Token);
+        var bases = new BaseKeeper(() => _shards, series, options, _output);
         try
         {
-            // The log is read from before the first backup.
-            _shards = [.. map.Shards.Select(shard => Create(shard, isNew: false))];
-            _shards.ForEach(static shard => shard.Poll());
+            _shards = [.. FindStores().Select(Create)];
+            bases.Refresh();
             _shards.ForEach(Start);
             _output.WriteLine($"Archiving the log into {series.Directory}. Stop with Ctrl-C or SIGTERM.");
             Task[] others = [OnThread(spool.Run), OnThread(() => bases.Run(token))];
-            Supervise(others, bases, map.IsClusterMode, OnDiscovered, token);
+            Supervise(others, bases, OnDiscovered, token);
             stop.Cancel();
 
-            var storing = Task.WhenAll(_readers).ContinueWith(_ => spool.Complete(), TaskScheduler.Default);
+            var storing = Task.WhenAll(_readers.Values).ContinueWith(_ => spool.Complete(), TaskScheduler.Default);
             var hasEnded = Task.WaitAny([Task.WhenAll([storing, .. others])], StopTimeout) >= 0;
-            others.Concat(_readers).FirstOrDefault(static task => task.IsFaulted)?.GetAwaiter().GetResult();
-            if (!hasEnded || !_readers.TakeLast(_shards.Count).All(static reader => reader.Result) || ReadProgress() is not { } shards
-                || !bases.IsContinued(shards))
-            {
+            others.Concat(_readers.Values).FirstOrDefault(static task => task.IsFaulted)?.GetAwaiter().GetResult();
+            if (hasEnded)
+                bases.Refresh();
+            if (!hasEnded || !_readers.Values.All(static reader => reader.Result) || bases.Recoverable is not { } shards)
                 throw new IOException($"Stopped before all writes were stored. See `akkakv backup {series.Directory} --list`.");
-            }
-
             _output.WriteLine($"Stopped. All writes until {TextFormat.Time(shards.Min(static shard => shard.StoredUntil))} are stored.");
         }
-        catch (InvalidDataException forked)
+        catch (InvalidDataException misfit)
         {
-            throw new IOException(forked.Message, forked);
+            throw new IOException($"{series.Directory} cannot be continued, and stays as it is. {misfit.Message}", misfit);
         }
 
-        ShardArchiver Create(MappedShard shard, bool isNew) =>
-            new(shard, open(), spool, () => bases.Newest, options.Interval, isNew, _output);
+        ShardArchiver Create((MappedShard Shard, ClusterId Cluster) store) =>
+            new(store.Shard, store.Cluster, open(), spool, () => bases.Newest, options.Interval, _output);
 
-        void Start(ShardArchiver shard) => _readers.Add(Task.Factory.StartNew(
-            () => shard.Run(token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        void Start(ShardArchiver shard) => _readers[shard.Cluster] = Task.Factory.StartNew(
+            () => shard.Run(token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-        void OnDiscovered(DeploymentMap current)
+        void OnDiscovered(DeploymentMap map)
         {
-            foreach (var known in _shards.Where(known => current.Directory?.Shards.ElementAtOrDefault(known.Shard.Id)?.IsRemoved == true))
+            // A server that is behind may still list a store that has left, or not list a new one yet.
+            var stores = StoresOf(map);
+            var known = stores.ConvertAll(store => _shards.Find(shard => shard.Cluster == store.Cluster));
+            if (known.TrueForAll(static shard => shard is null)
+                || stores.Where((_, i) => known[i] is null).Any(store => _readers.ContainsKey(store.Cluster)))
             {
-                known.OnRemoved();
-                _shards = _shards.Remove(known);
+                return;
             }
 
-            // A server that is behind may not list a new shard yet, or still list a removed one.
-            foreach (var shard in current.Shards)
-            {
-                if (_shards.Find(known => known.Shard.Id == shard.Id) is { } known)
-                {
-                    known.Shard = shard;
-                    continue;
-                }
-
-                var added = Create(shard, isNew: true);
-                _shards = _shards.Add(added).Sort(static (one, other) => one.Shard.Id - other.Shard.Id);
-                Start(added);
-            }
+            var added = stores.Where((_, i) => known[i] is null).Select(Create).ToList();
+            var left = _shards.FindAll(shard => map.Directory!.Shards.ElementAtOrDefault(shard.Id) is { } listing
+                && (listing.IsRemoved || listing.Cluster != shard.Cluster));
+            foreach (var (store, shard) in stores.Zip(known))
+                shard?.Tail.Named = store.Shard.Servers;
+            _shards = [.. _shards.Except(left).Concat(added).OrderBy(static shard => shard.Id)];
+            left.ForEach(static shard => shard.Retire());
+            added.ForEach(Start);
         }
     }
 
     private static Task OnThread(Action run) =>
         Task.Factory.StartNew(run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    private static List<(MappedShard Shard, ClusterId Cluster)> StoresOf(DeploymentMap map) =>
+        map.Directory is { } directory ? [.. map.Shards.Select(shard => (shard, directory.Shards[shard.Id].Cluster))] : [];
+
+    private List<(MappedShard Shard, ClusterId Cluster)> FindStores()
+    {
+        var map = DeploymentDiscovery.DiscoverReachable(servers);
+        if (map.Directory is not null)
+            return StoresOf(map);
+        if (map.Shards is not [var only])
+            throw new IOException("Archiving several shards needs permission for SHARD STATE.");
+        using var tail = new LogTail(only.Servers);
+        return [(only, tail.ReadEnd().Cluster)];
+    }
+
     /// <summary>Returns when the archiver must stop, or one of its threads has failed.</summary>
-    private void Supervise(Task[] others, BaseKeeper bases, bool isClusterMode, Action<DeploymentMap> onDiscovered, CancellationToken stop)
+    private void Supervise(Task[] others, BaseKeeper bases, Action<DeploymentMap> onDiscovered, CancellationToken stop)
     {
         var (recording, recordedAt) = (new RepeatedStep("Recording the progress for monitoring", _output), (long?)null);
         while (!stop.WaitHandle.WaitOne(options.Interval < DiscoveryIntervalMax ? options.Interval : DiscoveryIntervalMax)
-            && !others.Concat(_readers).Any(static task => task.IsFaulted))
+            && !others.Concat(_readers.Values).Any(static task => task.IsFaulted))
         {
-            // If no server answers, the map is that of a single store.
-            if (isClusterMode && DeploymentDiscovery.Discover(servers) is ({ Directory: not null } or { Shards.Length: > 1 }) and var map)
-                onDiscovered(map);
-            if (recordedAt is { } last && Stopwatch.GetElapsedTime(last) < options.RecordInterval)
-                continue;
-            if (ReadProgress() is not { } shards || bases.IsFailing || !bases.IsContinued(shards)
-                || shards.Exists(static shard => shard.StoredUntil == 0))
+            // Any store can become the first shard of a deployment.
+            onDiscovered(DeploymentDiscovery.Discover([.. _shards.SelectMany(static shard => shard.Tail.Servers).Union(servers)]));
+            if ((recordedAt is { } last && Stopwatch.GetElapsedTime(last) < options.RecordInterval)
+                || bases.Recoverable?.TrueForAll(static shard => shard.StoredUntil > 0) != true)
             {
                 continue;
             }
@@ -114,13 +120,12 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
         }
     }
 
+    /// <summary>A recorded time never goes back, so one from a wrong clock of the store would silence the alert.</summary>
     private void Record()
     {
-        var problems = _shards.Select(static shard => BackupRecorder.Submit(shard.Shard, shard.Progress!.StoredUntil)).ToList();
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var problems = _shards.ConvertAll(shard => BackupRecorder.Submit([shard.Tail.Server], Math.Min(now, shard.Progress!.StoredUntil)));
         if (problems.Find(static problem => problem is not null) is { } first)
             throw new IOException(first);
     }
-
-    private List<ArchiveProgress>? ReadProgress() =>
-        _shards.ConvertAll(static shard => shard.Progress) is var all && all.Contains(null) ? null : [.. all.OfType<ArchiveProgress>()];
 }

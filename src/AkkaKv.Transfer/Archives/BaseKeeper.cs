@@ -5,11 +5,12 @@ using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
 
-/// <summary>Adds backups to the series of an archive, and deletes what is too old. It runs on a thread of its own.</summary>
-/// <param name="readProgress">Returns the progress of all shards; null while that of one is unknown.</param>
+/// <summary>
+/// Adds backups to the series of an archive, and deletes what is too old. It runs on a thread of its own. A recovery starts from the newest
+/// backup, so it never adds one behind that of another store.
+/// </summary>
 internal sealed class BaseKeeper(
-    ImmutableArray<ServerAddress> servers, BackupSeries series, ArchiveOptions options, Func<IReadOnlyList<ArchiveProgress>?> readProgress,
-    TextWriter output)
+    Func<ImmutableList<ShardArchiver>> readShards, BackupSeries series, ArchiveOptions options, TextWriter output)
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromDays(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
@@ -19,122 +20,139 @@ internal sealed class BaseKeeper(
 
     /// <summary>The sum of <see cref="ArchiveProgress.Bytes"/> when the newest backup began.</summary>
     private long _bytesAtNewest;
-    private bool _isWaitingForKeys;
 
     /// <summary>For any thread.</summary>
     public BaseBackup? Newest => _newest;
 
-    /// <summary>True if the last backup has failed, so that a recovery takes ever longer. For any thread.</summary>
-    public bool IsFailing => _isFailing;
+    /// <summary>The progress of all shards if the series recovers it; otherwise null. For any thread.</summary>
+    public List<ArchiveProgress>? Recoverable => !_isFailing && ReadProgress() is { } shards && IsContinued(shards) ? shards : null;
 
     /// <summary>Reads the newest backup of the series. A damaged one is reported, and is replaced.</summary>
     /// <exception cref="IOException">The series cannot be read.</exception>
-    public void Open()
+    /// <exception cref="InvalidDataException">The backup is of another store.</exception>
+    public void Refresh()
     {
         try
         {
-            _newest = series.NewestFirst().Count == 0 ? null : BaseBackup.Read(series.FindNewest(DateTimeOffset.UtcNow));
+            var file = series.NewestFirst().Count == 0 ? null : series.FindNewest(DateTimeOffset.UtcNow);
+            if (file?.Path == _newest?.Location.Path)
+                return;
+            var backup = file is null ? null : BaseBackup.Read(file);
+            _newest = backup is null || readShards().Exists(shard => backup.Find(shard.Cluster) is not null)
+                ? backup
+                : throw new InvalidDataException($"{file} is of another store. Give this one a series of its own.");
         }
         catch (InvalidBackupException damage)
         {
             output.WriteLine($"{damage.Message} The archive continues with a new backup.");
+            _newest = null;
         }
     }
 
-    /// <summary>Returns true if the archived logs continue the newest backup. For any thread.</summary>
-    public bool IsContinued(IReadOnlyList<ArchiveProgress> shards) =>
-        _newest is { } newest && shards.All(shard => newest.Find(shard.Cluster)?.Position.Index >= shard.ContinuousAfter);
-
+    /// <exception cref="InvalidDataException">Another store has added a backup to the series.</exception>
     public void Run(CancellationToken stop)
     {
         var (backups, deletions) = (new RepeatedStep("The backup", output), new RepeatedStep("Deleting old files", output));
-        var deletesAt = DateTimeOffset.MinValue;
-        while (!stop.WaitHandle.WaitOne(PollInterval))
+        var (refreshesAt, pause) = (DateTimeOffset.MinValue, PollInterval);
+        while (!stop.WaitHandle.WaitOne(pause))
         {
-            if (readProgress() is not { } shards)
+            var shards = ReadProgress();
+            var isTime = DateTimeOffset.UtcNow >= refreshesAt;
+            if (shards is null || (!isTime && !_isFailing && !IsDue(shards)))
                 continue;
-            if (IsDue(shards))
+            if (isTime && options.Retention is { } retention)
+                deletions.Try(() => Prune(shards, retention, stop));
+            refreshesAt = isTime ? DateTimeOffset.UtcNow + options.RecordInterval : refreshesAt;
+            _isFailing = !backups.Try(() =>
             {
-                // A server offers one backup at a time, so the pause keeps two archivers from cancelling each other's forever.
-                _isFailing = !backups.Try(() => TakeBackup(shards, stop));
-                if (_isFailing)
-                    stop.WaitHandle.WaitOne(options.RecordInterval * (0.5 + Random.Shared.NextDouble()));
-            }
-            else if (options.Retention is { } retention && DateTimeOffset.UtcNow >= deletesAt && IsContinued(shards))
-            {
-                var cutoff = shards.Min(static shard => shard.StoredUntil) - (long)retention.TotalMilliseconds;
-                deletions.Try(() => Prune(cutoff, () => stop.IsCancellationRequested || (readProgress() is { } now && IsDue(now))));
-                deletesAt = DateTimeOffset.UtcNow + (10 * options.RecordInterval);
-            }
+                Refresh();
+                if (IsDue(shards))
+                    TakeBackup(shards, stop);
+            });
+
+            // A server offers one backup at a time, so the pause must keep two archivers from cancelling each other's forever.
+            var longer = pause * (1.5 + Random.Shared.NextDouble());
+            pause = !_isFailing ? PollInterval
+                : longer < options.RecordInterval ? longer
+                : options.RecordInterval * Random.Shared.NextDouble();
         }
     }
 
-    private bool IsDue(IReadOnlyList<ArchiveProgress> shards)
+    private static BaseBackup? TryRead(BackupLocation file)
     {
-        if (_newest is not { } newest)
-            return true;
-
-        // A restore takes the newest backup, so the empty store that replaces a lost one must not add its own.
-        if (newest.Store != shards[0].Cluster && !shards.Any(static shard => shard.HasKeys))
+        try
         {
-            if (!_isWaitingForKeys)
-                output.WriteLine($"{newest.Location} is of another store. This one is empty, so it is not backed up until it has keys.");
-            _isWaitingForKeys = true;
-            return false;
+            return BaseBackup.Read(file);
         }
-
-        var age = DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(newest.BeganAt);
-        return !IsContinued(shards) || age >= (options.Retention < AgeMax ? options.Retention : AgeMax)
-            || shards.Sum(static shard => shard.Bytes) - _bytesAtNewest > Math.Max(options.LogBytesMin, newest.Length);
+        catch (InvalidBackupException)
+        {
+            return null; // --check reports it.
+        }
     }
 
-    private void TakeBackup(IReadOnlyList<ArchiveProgress> shards, CancellationToken stop)
+    private List<ArchiveProgress>? ReadProgress() =>
+        readShards().ConvertAll(static shard => shard.Progress) is var all && all.Contains(null)
+            ? null
+            : [.. all.OfType<ArchiveProgress>()];
+
+    /// <summary>Returns true if the archived logs continue the newest backup, and it has no other shards.</summary>
+    private bool IsContinued(List<ArchiveProgress> shards) => _newest is { } newest && newest.Parts.Count == shards.Count
+        && shards.TrueForAll(shard => newest.Find(shard.Cluster)?.Position.Index >= shard.ContinuousAfter);
+
+    private bool IsDue(List<ArchiveProgress> shards)
     {
-        var time = DateTimeOffset.UtcNow;
-        var (backup, progress) = (series.At(time), new ProgressReporter(TextWriter.Null, "Backing up", ProgressReporter.Bytes));
+        if (!IsContinued(shards))
+            return true;
+        var age = DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(BaseBackup.TimeOf(_newest!.Location));
+        return age >= (options.Retention < AgeMax ? options.Retention : AgeMax)
+            || shards.Sum(static shard => shard.Bytes) - _bytesAtNewest > Math.Max(options.LogBytesMin, _newest.Length);
+    }
+
+    private void TakeBackup(List<ArchiveProgress> shards, CancellationToken stop)
+    {
+        var (backup, progress) = (series.At(DateTimeOffset.UtcNow), new ProgressReporter(TextWriter.Null, "", ProgressReporter.Bytes));
+        if (string.CompareOrdinal(_newest?.Location.Path, backup.Path) >= 0)
+            throw new IOException($"{_newest!.Location} has a later time than this machine's clock.");
+
+        ImmutableArray<ServerAddress> servers = [.. readShards()[0].Tail.Servers];
         var (content, length) = backup.Write(
             sink => LiveBackup.Download(
                 servers, bytes => sink(stop.IsCancellationRequested ? throw new IOException("It was interrupted.") : bytes), progress,
                 allowsPartial: false),
             needsAllSlots: true);
         var parts = content.Parts.Select(static part => new SnapshotHead(part.Cluster, part.Applied, part.Timestamp));
-        _newest = new BaseBackup(backup, [.. parts], length, time.ToUnixTimeMilliseconds());
-        _bytesAtNewest = shards.Sum(static shard => shard.Bytes);
+        var taken = new BaseBackup(backup, [.. parts], length);
+        if (!shards.Exists(shard => taken.Find(shard.Cluster) is not null))
+        {
+            backup.Storage.Delete(backup.Path);
+            throw new IOException("Another store has answered at the addresses of this one.");
+        }
+
+        (_newest, _bytesAtNewest) = (taken, shards.Sum(static shard => shard.Bytes));
         output.WriteLine($"{backup}: all data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");
     }
 
     /// <summary>
-    /// Keeps the newest backup from before a time, with all that follows. The backups of other stores and their logs stay, so that an empty
-    /// store that replaces a lost one cannot displace them. A backup is deleted before its log, so an interruption leaves no gap.
+    /// Keeps the newest backup from before the retention, with all that follows. Both the store's clock and this machine's must agree that
+    /// it is that old. The files of other stores stay. A backup is deleted before its log, so an interruption leaves no gap.
     /// </summary>
-    private void Prune(long cutoff, Func<bool> isInterrupted)
+    private void Prune(List<ArchiveProgress> shards, TimeSpan retention, CancellationToken stop)
     {
-        BaseBackup? kept = null;
-        foreach (var file in series.NewestFirst().Where(file => BaseBackup.TimeOf(file) <= cutoff))
+        var now = Math.Min(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), shards.Max(static shard => shard.StoredUntil));
+        var cutoff = now - (long)retention.TotalMilliseconds;
+        var old = series.NewestFirst().Where(file => BaseBackup.TimeOf(file) <= cutoff).Select(TryRead).OfType<BaseBackup>()
+            .Where(backup => _newest?.IsRelatedTo(backup) == true && backup.From <= cutoff).ToList();
+        if (old is not [var kept, .. var expired])
+            return;
+        foreach (var backup in expired)
         {
-            if (TryRead(file) is not { } backup || backup.Store != _newest!.Store || backup.From > cutoff)
-                continue;
-            if ((kept ??= backup) == backup)
-                continue;
-            file.Storage.Delete(file.Path);
-            output.WriteLine($"Deleted {file}.");
-            foreach (var removed in backup.Parts.Where(part => kept.Find(part.Cluster) is null && _newest.Find(part.Cluster) is null))
-                new LogArchive(series, removed.Cluster).DeleteUpTo(LogIndex.End, static () => false);
+            backup.Location.Storage.Delete(backup.Location.Path);
+            output.WriteLine($"Deleted {backup.Location}.");
+            foreach (var removed in backup.Parts.Where(part => kept.Find(part.Cluster) is null && _newest!.Find(part.Cluster) is null))
+                new LogArchive(series, removed.Cluster).DeleteBefore(LogIndex.End, stop);
         }
 
-        foreach (var part in kept?.Parts ?? [])
-            new LogArchive(series, part.Cluster).DeleteUpTo(part.Position.Index, isInterrupted);
-
-        static BaseBackup? TryRead(BackupLocation file)
-        {
-            try
-            {
-                return BaseBackup.Read(file);
-            }
-            catch (InvalidBackupException)
-            {
-                return null; // --check reports it.
-            }
-        }
+        foreach (var part in kept.Parts)
+            new LogArchive(series, part.Cluster).DeleteBefore(part.Position.Index, stop);
     }
 }

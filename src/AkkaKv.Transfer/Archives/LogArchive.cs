@@ -10,14 +10,14 @@ internal sealed class LogArchive(BackupSeries series, ClusterId cluster)
 {
     private readonly BackupLocation _directory = series.Directory.Child($"log/{cluster}/");
 
-    /// <summary>Returns the segments that have an entry after an index, ordered by their first entry.</summary>
-    public List<SegmentName> ListAfter(LogIndex index) =>
+    /// <summary>Returns the segments that end at an index or later, ordered by their first entry.</summary>
+    public List<SegmentName> ListFrom(LogIndex index) =>
     [
-        .. _directory.Storage.List(_directory.Path, SegmentName.BoundAfter(index)).Select(SegmentName.TryParse).OfType<SegmentName>()
-            .Where(name => name.Last > index).OrderBy(static name => name.First),
+        .. _directory.Storage.List(_directory.Path, SegmentName.BoundOf(index)).Select(SegmentName.TryParse).OfType<SegmentName>()
+            .Where(name => name.Last >= index).OrderBy(static name => name.First),
     ];
 
-    /// <summary>Joins the result of <see cref="ListAfter"/> into ranges, between which entries are missing.</summary>
+    /// <summary>Joins the result of <see cref="ListFrom"/> into ranges, between which entries are missing.</summary>
     public static List<SegmentName> Join(List<SegmentName> segments)
     {
         var ranges = new List<SegmentName>();
@@ -52,15 +52,14 @@ internal sealed class LogArchive(BackupSeries series, ClusterId cluster)
 
     public void Write(SegmentName name, byte[] content) => _directory.Storage.Put(_directory.Child($"{name}").Path, content);
 
-    /// <summary>Deletes the segments that have no entry after an index, oldest first, including unfinished ones.</summary>
-    /// <param name="isInterrupted">Ends the deletion early.</param>
-    public void DeleteUpTo(LogIndex index, Func<bool> isInterrupted)
+    /// <summary>Deletes the segments that end before an index, oldest first, including unfinished ones.</summary>
+    public void DeleteBefore(LogIndex index, CancellationToken stop)
     {
         foreach (var file in _directory.Storage.List(_directory.Path, after: ""))
         {
             if (SegmentName.TryParse(file.Replace(".unfinished", "", StringComparison.Ordinal)) is not { } name)
                 continue;
-            if (name.Last > index || isInterrupted())
+            if (name.Last >= index || stop.IsCancellationRequested)
                 return;
             _directory.Storage.Delete(_directory.Child(file).Path);
         }

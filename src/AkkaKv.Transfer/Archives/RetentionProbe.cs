@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Gateway.Backups;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
 
@@ -11,12 +12,13 @@ internal sealed class RetentionProbe(TextWriter output)
 
     /// <summary>The entry whose removal is awaited.</summary>
     private CommittedPosition? _watched;
+    private ServerAddress? _server;
     private long _silentUntil;
 
-    public void OnPosition(CommittedPosition now)
+    public void OnPosition(CommittedPosition now, ServerAddress server)
     {
         var age = TimeSpan.FromMilliseconds(now.Time - _watched?.Time ?? 0);
-        if (_watched?.Cluster == now.Cluster && age < RetentionMin)
+        if (_watched is not null && server == _server && age < RetentionMin)
         {
             if (now.First <= _watched.Index.Next)
                 return;
@@ -29,6 +31,6 @@ internal sealed class RetentionProbe(TextWriter output)
             }
         }
 
-        _watched = now;
+        (_watched, _server) = (now, server);
     }
 }

@@ -5,15 +5,17 @@ namespace AkkaKv.Transfer;
 
 /// <summary>
 /// The file name of an <see cref="ArchiveSegment"/>: <c>LAST-FIRST-TIME.log</c>. It begins with the last index, so that a listing can begin
-/// with the first segment that has anything after a backup.
+/// with the first segment that has anything after a backup. A file without entries is empty, and only tells a later time.
 /// </summary>
 /// <param name="Until">No write that was acknowledged by this time, in Unix milliseconds, follows the last entry.</param>
 internal sealed record SegmentName(LogIndex First, LogIndex Last, long Until)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z.log'";
 
-    /// <summary>Returns a text that sorts before the names of exactly the segments with an entry after an index.</summary>
-    public static string BoundAfter(LogIndex index) => TextOf(index.Next);
+    public bool IsEmpty => First > Last;
+
+    /// <summary>Returns a text that sorts before the names of exactly the segments that end at an index or later.</summary>
+    public static string BoundOf(LogIndex index) => TextOf(index);
 
     /// <summary>Returns null for any other name.</summary>
     public static SegmentName? TryParse(string name) =>

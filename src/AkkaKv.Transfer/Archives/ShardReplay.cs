@@ -16,17 +16,25 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     /// <summary>True for a shard that is not in the backup.</summary>
     public bool IsNew => part is null;
 
-    /// <summary>The segments after the backup. They are listed once, so that a second replay cannot reach further.</summary>
-    public List<SegmentName> Segments => field ??= _archive.ListAfter(part is { } own ? backup.Parts[own].Position.Index : LogIndex.Zero);
+    /// <summary>The segments from the backup on. They are listed once, so that a second replay cannot reach further.</summary>
+    public List<SegmentName> Segments => field ??= _archive.ListFrom(Start);
 
     /// <summary>The shard's state at the start of the last replay and after each change of its slots, with the entry's timestamp.</summary>
     public List<(long Timestamp, ShardState? State)> History { get; } = [];
+
+    /// <summary>True if the archive has entries that the backup lacks.</summary>
+    public bool HasEntries => Segments.Exists(name => name.Last > Start);
+
+    /// <summary>False for a shard that had no slots at the end of the last replay. The log of a removed shard ends for good.</summary>
+    public bool HasSlots => !(Last?.Owned.IsEmpty ?? IsNew);
 
     /// <summary>The shard's state at the end of the last replay.</summary>
     public ShardState? Last { get; private set; }
 
     /// <summary>The last replay has every write that was acknowledged by this time, unless it was ended earlier.</summary>
     public long Until { get; private set; }
+
+    private LogIndex Start => part is { } own ? backup.Parts[own].Position.Index : LogIndex.Zero;
 
     /// <param name="use">Receives the data at the recovery point.</param>
     /// <param name="mayEndEarly">True if the archive need not reach the recovery point.</param>
@@ -44,17 +52,16 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
 
         History.Clear();
         History.Add((long.MinValue, state.Shard));
-        Until = backup.BeganAt;
+        Until = state.Timestamp - 1;
         try
         {
             var (view, next) = new OfflineReplay(state, values, output).ApplyUntil(Read(state, end), end);
             using (view)
             {
-                // The log of a removed shard ends for good. If a shard without slots had more, the slots of all do not fit together.
+                // If the log of a shard without slots ends too early, the slots of all do not fit together.
                 Last = view.Shard;
-                var hasSlots = !(Last?.Owned.IsEmpty ?? IsNew);
-                if (next is null && hasSlots && !mayEndEarly && end != RecoveryPoint.End && !IsReached(state, end))
-                    throw Unrecoverable($"--until is after the end of {_archive}.");
+                if (next is null && HasSlots && !mayEndEarly && end != RecoveryPoint.End && !IsReached(state, end))
+                    throw Unrecoverable($"{end.Text} is after the end of {_archive}.");
                 end.ReportExcludedChange(state, next, output);
                 use(view);
             }
@@ -70,7 +77,7 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     /// <summary>Returns the entries after those of a state. The caller applies each before it asks for the next.</summary>
     private IEnumerable<Entry> Read(KeyValueState state, RecoveryPoint end)
     {
-        foreach (var name in Segments.Where(name => name.Last > state.AppliedIndex))
+        foreach (var name in Segments.Where(name => name.Last >= state.AppliedIndex))
         {
             if (TryRead(state, name, end) is not { } segment)
                 yield break;
@@ -101,8 +108,8 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     {
         try
         {
-            return name.First <= state.AppliedIndex.Next
-                ? _archive.Read(name)
+            return name.Last == state.AppliedIndex ? new ArchiveSegment(cluster)
+                : name.First <= state.AppliedIndex.Next ? _archive.Read(name)
                 : throw new InvalidBackupException($"{_archive} lacks the entries {state.AppliedIndex.Next} to {name.First.Previous}.");
         }
         catch (InvalidBackupException damage)

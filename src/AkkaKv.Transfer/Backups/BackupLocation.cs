@@ -21,9 +21,7 @@ internal sealed record BackupLocation(IBackupStorage Storage, string Path)
     public static BackupLocation Local(string path) => new(LocalBackupStorage.Instance, path);
 
     /// <inheritdoc cref="IBackupStorage.Open"/>
-    public Stream Open() => Replayed is { } file
-        ? new FileStream(new SafeFileHandle(file.SafeFileHandle.DangerousGetHandle(), ownsHandle: false), FileAccess.Read) { Position = 0 }
-        : Storage.Open(Path);
+    public Stream Open() => Replayed is { } file ? new BorrowedFile(file) { Position = 0 } : Storage.Open(Path);
 
     public void CopyTo(BackupFile.ChunkSink sink)
     {
@@ -41,4 +39,11 @@ internal sealed record BackupLocation(IBackupStorage Storage, string Path)
         Storage.Write(Path, produce, needsAllSlots);
 
     public override string ToString() => Path;
+
+    /// <summary>Reads a file that has no name. It keeps the owner alive, whose finalizer would close the file.</summary>
+    private sealed class BorrowedFile(FileStream owner)
+        : FileStream(new SafeFileHandle(owner.SafeFileHandle.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
+    {
+        public FileStream Owner { get; } = owner;
+    }
 }

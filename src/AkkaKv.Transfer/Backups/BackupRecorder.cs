@@ -18,7 +18,7 @@ internal static class BackupRecorder
         var shards = DeploymentDiscovery.Discover(servers).Shards;
         foreach (var shard in shards.Where(shard => content.HasAllSlots || content.Parts.Any(part => part.Shard?.Id == shard.Id)))
         {
-            if (Submit(shard, time.ToUnixTimeMilliseconds()) is not { } problem)
+            if (Submit(shard.Servers, time.ToUnixTimeMilliseconds()) is not { } problem)
                 continue;
             var where = shards.Length > 1 ? $" in shard {shard.Id}" : "";
             output.WriteLine($"The time of the backup was not recorded{where}, so akkakv_last_backup_timestamp_seconds lags: {problem}");
@@ -27,10 +27,10 @@ internal static class BackupRecorder
 
     /// <summary>Returns why the command has failed; null if it has succeeded.</summary>
     /// <param name="time">In Unix milliseconds.</param>
-    public static string? Submit(MappedShard shard, long time)
+    public static string? Submit(IEnumerable<ServerAddress> addresses, long time)
     {
         var command = Arg.Command("BACKUP", "RECORD", time.ToString(CultureInfo.InvariantCulture));
-        using var servers = new ServerRotation(shard.Servers) { ReplyTimeout = ReplyTimeout };
+        using var servers = new ServerRotation(addresses) { ReplyTimeout = ReplyTimeout };
         try
         {
             var reply = servers.ExecuteIdempotent(Timeout, command);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.RespClient;
@@ -20,16 +21,16 @@ internal sealed class LogFeed : IDisposable
     private readonly ConcurrentQueue<ArchiveSegment> _unread = [];
     private readonly CancellationTokenSource _disposal = new();
     private readonly Task _run;
-    private LogIndex _index;
     private long _unreadBytes;
 
     /// <param name="stop">Ends the feed with the last write that was acknowledged before.</param>
     /// <exception cref="IOException">No server can send its log.</exception>
-    public LogFeed(IEnumerable<ServerAddress> servers, TextWriter output, CancellationToken stop)
+    public LogFeed(ImmutableArray<ServerAddress> servers, TextWriter output, CancellationToken stop)
     {
         _tail = new LogTail(servers);
-        var start = _tail.ReadPosition();
-        (Cluster, _index) = (start.Cluster, start.Index);
+        var start = _tail.ReadEnd();
+        Cluster = start.Cluster;
+        _tail.MoveTo(start.Index, epoch: null);
         _run = Task.Factory.StartNew(
             () => Run(output, stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
@@ -78,26 +79,19 @@ internal sealed class LogFeed : IDisposable
 
     private void Poll()
     {
-        var end = _tail.ReadPosition();
-        if (end.Cluster != Cluster || end.Index < _index)
-            throw new InvalidDataException("Another store has taken the place of the one that was being exported.");
+        var end = _tail.ReadEnd();
         do
         {
             while (Volatile.Read(ref _unreadBytes) > UnreadBytesMax && !_disposal.IsCancellationRequested)
                 Thread.Sleep(PollInterval);
             var segment = new ArchiveSegment(Cluster);
-            if (_index < end.Index)
-            {
-                segment.Add(_tail.Read(_index, end)
-                    ?? throw new InvalidDataException($"No server has entry {_index.Next} any more. Raise log-retention."));
-                _index = segment.Entries[^1].Index;
-            }
-
-            if (_index == end.Index)
+            if (_tail.Index < end.Index && !_tail.TryRead(end, segment.Add))
+                throw new InvalidDataException($"No server has entry {_tail.Index.Next} any more. Raise log-retention.");
+            if (_tail.Index == end.Index)
                 segment.Confirm(end.Time, end.Checksum);
             Interlocked.Add(ref _unreadBytes, segment.EntryBytes);
             _unread.Enqueue(segment);
         }
-        while (_index < end.Index && !_disposal.IsCancellationRequested);
+        while (_tail.Index < end.Index && !_disposal.IsCancellationRequested);
     }
 }

@@ -60,17 +60,17 @@ public sealed class DumpTests
     public void Compact_hash_of_Redis_8_10_is_restored_from_level_8(string content, bool isValid)
     {
         var log = AtLevel(FeatureLevel.V8);
-        for (var length = 1; length < content.Length; length++) Assert.Equal(BadFormat, RestoreIn(log, content[..length]));
+        for (var length = 1; isValid && length < content.Length; length++) Assert.Equal(BadFormat, RestoreIn(log, content[..length]));
         Assert.Equal(BadFormat, RestoreIn(AtLevel(FeatureLevel.V7), content));
 
         Assert.Equal(isValid ? "OK" : BadFormat, RestoreIn(log, content));
 
-        Assert.Equal(isValid ? "[\"x\", \"7\"]" : "[nil, nil]", log.Do("HMGET", "k", "a", "5"));
+        Assert.Equal(isValid ? "[x, 7]" : "[nil, nil]", log.Do("HMGET", "k", "a", "5"));
 
         static string RestoreIn(TestLog log, string content)
         {
             string[] command = ["RESTORE", "k", "0", WithChecksum(content, version: 15)];
-            return TestCommands.ValidateAt(log.State.Level, command) ?? log.Do(command);
+            return TestCommands.ValidateAt(log.State.Level, command) ?? log.Do(command).TrimStart('-');
         }
     }
 

@@ -12,7 +12,7 @@ public sealed class CommittedLogTests : GatewayTestBase
         var client = Fixture.Connect();
         client.Run([.. Enumerable.Range(1, 7).Select(static count => $"INCR counter => {count}")]);
         var end = CommittedPosition.TryParse(client.Require("BACKUP", "POSITION"))!;
-        Assert.Equal((Fixture.Replica.State.AppliedIndex, Fixture.Replica.State.Checksum, true), (end.Index, end.Checksum, end.HasKeys));
+        Assert.Equal((Fixture.Replica.State.AppliedIndex, Fixture.Replica.State.Checksum), (end.Index, end.Checksum));
         client.Run("INCR counter => 8");
 
         var read = new List<LogPosition>();

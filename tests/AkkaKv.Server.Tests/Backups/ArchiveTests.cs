@@ -1,9 +1,11 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
+using AkkaKv.Server.Tests.Transfer;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Backups;
@@ -15,7 +17,11 @@ public sealed class ArchiveTests : ProcessTestBase
 
     private string Series => Directory.CreateDirectory(Folder.At("series")).FullName + Path.DirectorySeparatorChar;
 
-    private List<string> Segments => [.. Directory.GetFiles(Series, "*.log", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+    private List<string> Segments =>
+    [
+        .. Directory.GetFiles(Series, "*.log", SearchOption.AllDirectories).Where(static file => !NameOf(file).IsEmpty)
+            .Order(StringComparer.Ordinal),
+    ];
 
     private List<string> Backups => [.. Directory.GetFiles(Series, "*.backup").Order(StringComparer.Ordinal)];
 
@@ -36,9 +42,11 @@ public sealed class ArchiveTests : ProcessTestBase
         times.Add(await WriteAsync(server, "4"));
         await archiver.StopAsync();
 
+        // No entry follows this time, yet the archive knows that.
+        Assert.Equal("4", Recover(archiver.Output.Split("All writes until ")[1].Split(' ')[0]));
         Assert.Single(Backups);
         Assert.Equal(["1", "2", "3", "4"], times.Select(Recover));
-        Assert.DoesNotContain("gap", await RunAsync(["backup", Series, "--list"], 0, "recoverable: store", "1 backup"));
+        Assert.DoesNotContain("gap", await RunAsync(["backup", Series, "--list"], 0, "recoverable: store"));
         await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
         await RestoreAsync(server, ["--until", "2099-01-01"], ExitCode.RuntimeFailure, "is after the end of");
         await RestoreAsync(server, ["--until", "2001-01-01"], ExitCode.RuntimeFailure, "is before all backups");
@@ -51,7 +59,7 @@ public sealed class ArchiveTests : ProcessTestBase
         var (file, content) = (Segments[segmentsBefore], File.ReadAllBytes(Segments[segmentsBefore]));
         File.WriteAllBytes(file, content[..^1]);
         await AssertEndsEarlyAsync("is damaged");
-        var differing = ArchiveSegment.Decode(content, BaseBackup.Read(BackupLocation.Local(Backups[0])).Store);
+        var differing = ArchiveSegment.Decode(content, BaseBackup.Read(BackupLocation.Local(Backups[0])).Parts[0].Cluster);
         differing.Confirm(time: 0, new StateChecksum(1));
         File.WriteAllBytes(file, differing.Encode());
         await AssertEndsEarlyAsync("but the servers had");
@@ -91,7 +99,7 @@ public sealed class ArchiveTests : ProcessTestBase
     }
 
     [HeavyFact]
-    public async Task Gap_is_reported_and_old_files_go_but_not_those_of_a_lost_store()
+    public async Task Gap_is_reported_old_files_go_and_another_store_does_not_continue_the_series()
     {
         var server = await StartServerAsync(SmallRetention);
         var archiver = Follow(server);
@@ -103,7 +111,7 @@ public sealed class ArchiveTests : ProcessTestBase
         using (var client = server.Connect())
         {
             var next = client.Require("BACKUP", "POSITION").Items[1].Integer + 1;
-            while (client.Require("BACKUP", "POSITION").Items[6].Integer <= next)
+            while (client.Require("BACKUP", "POSITION").Items[5].Integer <= next)
                 client.Require("SET", "ballast", new string('x', 500_000));
         }
 
@@ -125,15 +133,61 @@ public sealed class ArchiveTests : ProcessTestBase
         Assert.Equal("later", Recover($"{DateTimeOffset.UtcNow - retention:O}"));
         await RunAsync(["backup", Series, "--check"]);
 
-        // An empty store takes the place of this one, and must not become the newest state.
+        // The series is emptied under the archiver, and gets a new backup.
+        archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        Backups.ForEach(File.Delete);
+        await archiver.WaitForOutputAsync("read back and verified");
+        await archiver.StopAsync();
+
+        // Another store takes the place of this one, and must not become the newest state.
         server.Kill();
-        var (replacement, kept) = (await StartServerAsync(), Backups.Concat(Segments).ToList());
-        archiver = Follow(replacement, RunningArchiver.Quick with { Retention = retention });
-        await archiver.WaitForOutputAsync("is of another store");
+        var replacement = await StartServerAsync();
+        await WriteAsync(replacement, "replacement");
+        await RunAsync(["backup", Series, "--follow", "--servers", replacement.Address], ExitCode.RuntimeFailure, "is of another store");
         await RestoreAsync(replacement, [], 0);
         Assert.Equal("later", Read(replacement));
-        await archiver.WaitForOutputAsync("Deleted");
-        Assert.All(kept, static file => Assert.True(File.Exists(file), file));
+    }
+
+    [HeavyFact]
+    public async Task Shard_that_joins_a_plain_store_is_archived_and_its_missing_log_is_noticed()
+    {
+        TransferStore first = Own(new TransferStore(isClusterMode: true)), second = Own(new TransferStore(isClusterMode: true));
+        await Task.WhenAll(first.WaitUntilReadyAsync(), second.WaitUntilReadyAsync());
+        var archiver = Follow(first.Server);
+        await archiver.WaitUntilStoredAsync();
+        await first.AddAsync(second);
+        Assert.Equal("OK", first.Call("SHARD REBALANCE"));
+        await first.WaitUntilSettledAsync(shards: 2);
+        await archiver.WaitForOutputAsync("of 2 shards");
+        await second.Server.ExpectAsync("SET a second", "+OK");
+        await archiver.WaitUntilStoredAsync();
+
+        second.Server.Kill();
+        var lostAt = first.Server.ReadTime();
+        await Wait.UntilAsync(() => first.Server.ReadTime() > lostAt + 11_000);
+        await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
+
+        await RunAsync(["backup", Series, "--list"], 0, "the shards change");
+        await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, "The archived log of shard 1 ends at", "has 1 problem");
+        await RunAsync(["backup", Folder.At("refused"), "--from", Series], ExitCode.RuntimeFailure, "--until end");
+        await RunAsync(["backup", Folder.At("newest"), "--from", Series, "--until", "end"]);
+        Assert.NotNull(BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8));
+    }
+
+    [HeavyFact]
+    public async Task Archiver_that_was_given_one_server_continues_at_another()
+    {
+        var cluster = NewCluster(3);
+        await cluster.StartAllAsync();
+        var archiver = Follow(cluster[1]);
+        await archiver.WaitUntilStoredAsync();
+
+        cluster[1].Kill();
+        await WriteAsync(cluster[2], "later");
+        await archiver.StopAsync();
+
+        Assert.Equal("later", Recover(until: null));
     }
 
     [HeavyFact]
@@ -147,14 +201,15 @@ public sealed class ArchiveTests : ProcessTestBase
         var archiver = Follow(server);
         await archiver.WaitUntilStoredAsync();
         await WriteAsync(server, "archived");
-        await archiver.StopAsync();
+        await archiver.WaitUntilStoredAsync();
         await server.StopCleanlyAsync();
 
         Directory.Delete(server.DataDirectory, recursive: true);
         Directory.Move(Folder.At("copy"), server.DataDirectory);
         server.Start();
         await server.WaitUntilReadyAsync();
-        var last = SegmentName.TryParse(Path.GetFileName(Segments[^1]))!.Last.Value;
+        await Assert.ThrowsAsync<IOException>(() => archiver.WaitForOutputAsync("never"));
+        var last = NameOf(Segments[^1]).Last.Value;
         await AssertRefusedAsync();
         for (var i = 0; i < last; i++)
             await server.ExpectAsync("SET value forked", "+OK");
@@ -206,6 +261,7 @@ public sealed class ArchiveTests : ProcessTestBase
     [InlineData("backup file --follow", "--follow requires a series")]
     [InlineData("backup series/ --retain 7d", "--retain requires --follow")]
     [InlineData("backup series/ --follow --retain 7", "one of the units ms, s, m, h, d, not '7'")]
+    [InlineData("backup series/ --follow --interval 5m", "--interval may be at most 60s")]
     [InlineData("backup series/ --follow --keep 7", "--follow cannot be combined with --keep")]
     [InlineData("backup series/ --list --check", "--list cannot be combined with --check")]
     public Task Options_that_do_not_fit_are_refused(string command, string error) =>
@@ -220,6 +276,8 @@ public sealed class ArchiveTests : ProcessTestBase
         return $"{DateTimeOffset.FromUnixTimeMilliseconds(time):O}";
     }
 
+    private static SegmentName NameOf(string file) => SegmentName.TryParse(Path.GetFileName(file))!;
+
     private static string Read(ServerUnderTest server)
     {
         using var client = server.Connect();
@@ -228,9 +286,16 @@ public sealed class ArchiveTests : ProcessTestBase
 
     private static string Recover(BackupLocation series, string? until)
     {
-        var backup = ArchiveRecovery.Resolve(series, until, TextWriter.Null);
-        using var replayed = backup.Replayed;
-        return Encoding.ASCII.GetString(BackupFile.Read(backup, static _ => new SnapshotReader()).Parts[0].Find("value"u8)!.Value);
+        // The stream alone must keep the result of a replay open.
+        using var content = Open(series, until);
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        byte[] value = [];
+        BackupFile.ReadItems("", content, (_, item, _) => value = item.Key.SequenceEqual("value"u8) ? item.Value.ToArray() : value);
+        return Encoding.ASCII.GetString(value);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static Stream Open(BackupLocation series, string? until) => ArchiveRecovery.Resolve(series, until, TextWriter.Null).Open();
     }
 
     private string Recover(string? until) => Recover(BackupLocation.Local(Series), until);

@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Tests.Backups;
 /// <summary>Runs <c>backup --follow</c> in this process, with a short interval.</summary>
 internal sealed class RunningArchiver : IDisposable
 {
-    public static readonly ArchiveOptions Quick = new() { Interval = TimeSpan.FromMilliseconds(20) };
+    public static readonly ArchiveOptions Quick = new() { Interval = TimeSpan.FromMilliseconds(40) };
 
     private readonly CancellationTokenSource _stop = new();
     private readonly StringWriter _text = new() { NewLine = "\n" };

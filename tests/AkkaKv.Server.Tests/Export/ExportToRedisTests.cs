@@ -13,7 +13,8 @@ public sealed class ExportToRedisTests : ExportTestBase
     {
         var program = Environment.GetEnvironmentVariable(Variable);
         Prerequisite.Require(string.IsNullOrEmpty(program) ? $"{Variable} does not name the redis-server of Redis 8" : null);
-        var (server, dataset, changes) = (await StartServerAsync(), new RandomDataset(seed: 3), new LargeValueChanges(seed: 3));
+        var server = await StartServerAsync($"max-value-size = {RandomDataset.ValueBytesMax}");
+        var (dataset, changes) = (new RandomDataset(seed: 3), new LargeValueChanges(seed: 3));
         using var source = StoreContent.Connect(server);
         StoreContent.Fill(source, [.. dataset.Small(), .. dataset.Large(), .. changes.Fill()]);
         var (port, following) = await StartRedisAsync(program!, "following.rdb");

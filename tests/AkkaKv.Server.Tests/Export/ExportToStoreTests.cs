@@ -53,9 +53,9 @@ public sealed class ExportToStoreTests : ExportTestBase
         await ChangeAsync(source, changes, rounds: 50);
         await RunAsync(["restore", backup, "--force", "--servers", survivor.Address]);
         await ChangeAsync(source, changes, rounds: 100);
-        source.Run("SELECT 1 => OK", "JSON.SET document $ [1] => OK", "BF.ADD filter a => true", "JSON.ARRAPPEND document $ 2 => [2]");
+        source.Run("SELECT 1 => OK", "JSON.SET document $ [1] => OK", "BF.ADD filter a => t", "JSON.ARRAPPEND document $ 2 => [2]");
         await StopAsync(export);
-        target.Run("SELECT 1 => OK", "JSON.GET document => [1,2]", "BF.EXISTS filter a => true", "FLUSHDB => OK", "SELECT 0 => OK");
+        target.Run("SELECT 1 => OK", "JSON.GET document => [1,2]", "BF.EXISTS filter a => t", "FLUSHDB => OK", "SELECT 0 => OK");
         source.Run("FLUSHDB => OK", "SELECT 0 => OK");
         Assert.Equal(StoreContent.ReadIndexes(source, "shared-alias"), StoreContent.ReadIndexes(target, "shared-alias"));
         StoreContent.AssertEqual(ReadWithoutTimes(source, []), ReadWithoutTimes(target, []));

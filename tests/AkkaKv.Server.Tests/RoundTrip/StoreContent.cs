@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Core;
@@ -123,8 +124,13 @@ internal static class StoreContent
     private static string Flatten(RespValue value) =>
         value.Items.Count == 0 ? TextOf(value) : string.Concat(value.Items.Select(Flatten).Select(WithLength));
 
-    private static string TextOf(RespValue value) =>
-        value.Kind == RespKind.Integer ? value.Text : Encoding.Latin1.GetString(value.Bytes.Span);
+    /// <summary>Redis does not always print a score with the fewest digits.</summary>
+    private static string TextOf(RespValue value) => value.Kind switch
+    {
+        RespKind.Integer => value.Text,
+        RespKind.Double when double.TryParse(value.Text, CultureInfo.InvariantCulture, out var score) => $"{score:R}",
+        _ => Encoding.Latin1.GetString(value.Bytes.Span),
+    };
 
     private static string WithLength(string text) => $"{text.Length}:{text}";
 
