@@ -18,11 +18,13 @@ internal sealed class PositionRead(ClientState client, long time) : IClientReadS
     private ReplyStatus _refusal = ReplyStatus.TryAgain;
     private volatile bool _hasEnded;
 
+    public bool HasEnded => _hasEnded;
+
     /// <summary>Begins the client's read if necessary, and returns true once it has ended.</summary>
     public static bool Poll(CommandContext context)
     {
         if (context.Client.PositionRead is { } running)
-            return running._hasEnded;
+            return running.HasEnded;
         var read = context.Client.PositionRead = new PositionRead(context.Client, context.View.UnixMicroseconds / 1000);
         context.Gateway.KeyValue.Tell(new ClientRead(ReadScope.WholeStore, default, read) { IsBrief = true }, ActorRefs.NoSender);
         return false;
@@ -32,7 +34,7 @@ internal sealed class PositionRead(ClientState client, long time) : IClientReadS
     {
         var read = context.Client.PositionRead;
         context.Client.PositionRead = null;
-        if (read is { _hasEnded: true, _position: { } position })
+        if (read is { HasEnded: true, _position: { } position })
             (position with { First = context.View.Log.First ?? LogIndex.Zero }).WriteTo(context.Replies);
         else
             context.Replies.Error(StatusErrors.For(read?._refusal ?? ReplyStatus.TryAgain));

@@ -16,6 +16,7 @@ public sealed class EveryRouteTests
     [
         "spop", "srandmember", "hrandfield", "zrandmember", "randomkey", "acl|genpass", "acl|whoami", "acl|log", "backup|begin",
         "client|id", "client|info", "hello", "info", "memory|stats", "memory|malloc-stats", "role", "slowlog|get", "slowlog|len",
+        "backup|position",
     ];
 
     /// <summary>The members of a reply that hold a time, or that count at one server.</summary>

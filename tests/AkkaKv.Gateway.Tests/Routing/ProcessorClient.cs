@@ -116,6 +116,9 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     using (Allocations.Measure())
                         _processor.RunSlowWork();
                     break;
+                case ProcessorStep.Wait when State.PositionRead is { } read:
+                    Assert.True(SpinWait.SpinUntil(() => read.HasEnded, RawClient.Timeout)); // The replica's actor answers in real time.
+                    break;
                 case ProcessorStep.Wait:
                     Assert.NotEqual(Deadline.Never, _processor.Waits.Current.Until);
                     _skippedMilliseconds += Math.Max(0, _processor.Waits.Current.Until - Now);

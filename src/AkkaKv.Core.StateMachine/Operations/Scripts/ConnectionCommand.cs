@@ -29,7 +29,7 @@ internal sealed class ConnectionCommand : CommandSpec
         new("pubsub", "SPUBLISH shardchannel message", CommandFlags.PubSub | CommandFlags.Fast, Publish) { Channels = ChannelUse.First },
         .. NotForScripts.Split(' ').Select(static name => NotAllowed("server", name, FeatureLevel.Initial)),
         NotAllowed("server", "member", FeatureLevel.V4),
-        NotAllowed("server", "bgerase", FeatureLevel.V8),
+        .. "bgerase psync replconf sync".Split(' ').Select(static name => NotAllowed("server", name, FeatureLevel.V8)),
         .. ModuleTable.All.SelectMany(static module => module.CreateConnectionCommands()),
     ];
 
