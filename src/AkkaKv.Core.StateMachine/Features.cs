@@ -94,6 +94,7 @@ internal sealed record Features
         CorrectsTime = true,
         HasStrictFilters = true,
         ReadsCompactHashes = true,
+        DumpsShortBackLengths = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -273,6 +274,9 @@ internal sealed record Features
 
     /// <summary>RESTORE reads the compact hashes of Redis 8.10.</summary>
     public bool ReadsCompactHashes { get; private init; }
+
+    /// <summary>DUMP packs the strings of a stream as Redis 8.8 does, which cannot read Redis 7's form of three lengths.</summary>
+    public bool DumpsShortBackLengths { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -12,6 +12,8 @@ internal static class RequestWriter
 
     public static void Argument(IBufferWriter<byte> output, ReadOnlySpan<byte> value)
     {
+        // A buffer that a long value has filled exactly would double for the line end.
+        output.GetSpan(RespLimits.HeaderBytesMax + value.Length + 2);
         WriteHeader(output, (byte)'$', value.Length);
         output.Write(value);
         output.Write("\r\n"u8);

@@ -10,6 +10,9 @@ namespace AkkaKv.RespClient;
 /// </summary>
 internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
 {
+    /// <summary>A longer pipeline is sent in parts, so that it need not be in memory twice.</summary>
+    private const int SendBytes = 1024 * 1024;
+
     private readonly ArrayBufferWriter<byte> _request = new();
     private readonly ReplyReader _reader = new();
     private byte[] _input = new byte[64 * 1024];
@@ -100,7 +103,9 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
     /// <summary>Sends a command and waits for its reply without blocking a thread. Only the token limits the wait.</summary>
     public async Task<RespValue> ExecuteAsync(string[] command, CancellationToken cancellation)
     {
-        await stream.WriteAsync(Encode([Arg.Command(command)]), cancellation).ConfigureAwait(false);
+        _request.ResetWrittenCount();
+        RequestWriter.Write(_request, Arg.Command(command));
+        await stream.WriteAsync(_request.WrittenMemory, cancellation).ConfigureAwait(false);
         while (true)
         {
             if (TakeMessage() is { } reply)
@@ -109,7 +114,22 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
         }
     }
 
-    public void Send(IEnumerable<IReadOnlyList<ReadOnlyMemory<byte>>> commands) => stream.Write(Encode(commands).Span);
+    public void Send(IEnumerable<IReadOnlyList<ReadOnlyMemory<byte>>> commands)
+    {
+        _request.ResetWrittenCount();
+        foreach (var command in commands)
+        {
+            if (_request.WrittenCount >= SendBytes)
+            {
+                stream.Write(_request.WrittenSpan);
+                _request.ResetWrittenCount();
+            }
+
+            RequestWriter.Write(_request, command);
+        }
+
+        stream.Write(_request.WrittenSpan);
+    }
 
     /// <summary>Waits for the next reply, and skips push messages.</summary>
     public RespValue ReceiveReply()
@@ -138,14 +158,6 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
         _isClosed = true;
         socket.Dispose();
         stream.Dispose();
-    }
-
-    private ReadOnlyMemory<byte> Encode(IEnumerable<IReadOnlyList<ReadOnlyMemory<byte>>> commands)
-    {
-        _request.ResetWrittenCount();
-        foreach (var command in commands)
-            RequestWriter.Write(_request, command);
-        return _request.WrittenMemory;
     }
 
     /// <summary>Returns null if the input holds no complete message.</summary>

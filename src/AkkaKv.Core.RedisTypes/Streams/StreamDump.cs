@@ -19,10 +19,11 @@ internal static class StreamDump
     {
         // The number of nodes precedes them. For a file, they are packed twice instead of being kept.
         var nodes = new DumpWriter(writer.IsFile ? static _ => { } : null);
-        var count = WriteNodes(ref x, stream, nodes);
+        var pack = new ListPackWriter(hasShortBackLengths: writer.IsFile || x.Features.DumpsShortBackLengths);
+        var count = WriteNodes(ref x, stream, pack, nodes);
         writer.WriteType(DumpType.Stream);
         writer.WriteNumber(count);
-        if (writer.IsFile) WriteNodes(ref x, stream, writer);
+        if (writer.IsFile) WriteNodes(ref x, stream, pack, writer);
         else writer.WriteBytes(nodes.Written);
         writer.WriteNumber(stream.Count);
         writer.WriteId(stream.Metadata.Last);
@@ -37,9 +38,9 @@ internal static class StreamDump
         }
     }
 
-    private static int WriteNodes(ref Execution x, StreamValue stream, DumpWriter nodes)
+    private static int WriteNodes(ref Execution x, StreamValue stream, ListPackWriter pack, DumpWriter nodes)
     {
-        var (pack, count) = (new ListPackWriter(), 0);
+        var count = 0;
         for (var cursor = stream.Elements.First; cursor.IsFound && !x.Budget.WouldExceed(nodes.Length); count++)
         {
             nodes.WriteString(cursor.Key);

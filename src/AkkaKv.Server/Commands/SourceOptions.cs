@@ -39,6 +39,8 @@ internal sealed class SourceOptions(string role = SourceOptions.Source)
                 $"The {role} URL is invalid. Use redis[s]://[user:password@]host[:port], and percent-encode the password.");
         }
 
+        if (role != Source && uri.AbsolutePath is not ("" or "/" or "/0"))
+            throw new ConfigurationProblemException($"The {role} URL must not name a database: each is copied to the one of its number.");
         var isSecure = uri.Scheme is "rediss" or "valkeys";
         if (!isSecure && tls != new Tls())
             throw new ConfigurationProblemException($"--{role}-cacert, --{role}-cert and --{role}-key need a rediss:// URL.");

@@ -6,7 +6,7 @@ namespace AkkaKv.Transfer;
 /// <summary>Shows what a series can recover: by the names of its files, or by a replay. It needs no server.</summary>
 internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
 {
-    private readonly Dictionary<ClusterId, List<SegmentName>> _ranges = [];
+    private readonly Dictionary<ClusterId, List<SegmentName>> _segments = [];
     private int _problems;
 
     /// <summary>Prints the times that can be recovered, and the gaps between them.</summary>
@@ -33,16 +33,17 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
     {
         foreach (var (backup, next) in ReadBackups())
         {
-            // A series of plain backups promises nothing between them.
-            var isContinued = next?.IsRelatedTo(backup) == true && backup.Parts.Any(part => RangesOf(part).Count > 0);
-            var end = isContinued ? new RecoveryPoint(Timestamp: next!.From - 1) { Text = $"{next.Location}" } : RecoveryPoint.End;
+            // Backups from before the archive of the log promise nothing between them.
+            var isRelated = next?.IsRelatedTo(backup) == true;
+            var isPlain = isRelated && !backup.Parts.Any(part => SegmentsOf(part) is [var first, ..] && first.Until < next!.From);
+            var end = isRelated ? new RecoveryPoint(Timestamp: next!.From - 1) { Text = $"{next.Location}" } : RecoveryPoint.End;
             try
             {
-                var result = ArchiveRecovery.Replay(backup, end, TextWriter.Null);
+                var result = isPlain ? backup.Location : ArchiveRecovery.Replay(backup, end, TextWriter.Null);
                 using var replayed = result.Replayed;
                 using var content = result.Open();
                 var time = BackupFile.Verify(result.Path, content, needsAllSlots: true).Parts.Max(static part => part.Timestamp);
-                output.WriteLine($"{backup.Location}: verified up to {TextFormat.Time(time)}.");
+                output.WriteLine($"{backup.Location}: verified up to {TextFormat.Time(time)}{(isPlain ? ", without a log" : "")}.");
             }
             catch (InvalidBackupException problem)
             {
@@ -92,9 +93,11 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
         return [.. backups.Zip(backups.Skip(1).Append(null))];
     }
 
-    private List<SegmentName> RangesOf(SnapshotHead part) => _ranges.TryGetValue(part.Cluster, out var ranges)
-        ? ranges
-        : _ranges[part.Cluster] = LogArchive.Join(new LogArchive(series, part.Cluster).ListFrom(LogIndex.Zero));
+    private List<SegmentName> SegmentsOf(SnapshotHead part) => _segments.TryGetValue(part.Cluster, out var segments)
+        ? segments
+        : _segments[part.Cluster] = new LogArchive(series, part.Cluster).ListFrom(LogIndex.Zero);
+
+    private List<SegmentName> RangesOf(SnapshotHead part) => LogArchive.Join(SegmentsOf(part));
 
     /// <summary>Returns the entries without a gap that continue a part of a backup; null if there are none.</summary>
     private SegmentName? RangeAfter(SnapshotHead part) =>

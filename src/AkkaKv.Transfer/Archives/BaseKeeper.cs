@@ -15,6 +15,7 @@ internal sealed class BaseKeeper(
     private static readonly TimeSpan AgeMax = TimeSpan.FromDays(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
+    private readonly HashSet<string> _damaged = [];
     private volatile BaseBackup? _newest;
     private volatile bool _isFailing;
 
@@ -51,6 +52,18 @@ internal sealed class BaseKeeper(
 
     /// <exception cref="InvalidDataException">Another store has added a backup to the series.</exception>
     public void Run(CancellationToken stop)
+    {
+        try
+        {
+            Maintain(stop);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The series is as good as before the interrupted step.
+        }
+    }
+
+    private void Maintain(CancellationToken stop)
     {
         var (backups, deletions) = (new RepeatedStep("The backup", output), new RepeatedStep("Deleting old files", output));
         var (refreshesAt, pause) = (DateTimeOffset.MinValue, PollInterval);
@@ -90,6 +103,9 @@ internal sealed class BaseKeeper(
         }
     }
 
+    private static BackupFile.ChunkSink Interruptible(BackupFile.ChunkSink sink, CancellationToken stop) =>
+        bytes => sink(stop.IsCancellationRequested ? throw new OperationCanceledException(stop) : bytes);
+
     private List<ArchiveProgress>? ReadProgress() =>
         readShards().ConvertAll(static shard => shard.Progress) is var all && all.Contains(null)
             ? null
@@ -116,10 +132,7 @@ internal sealed class BaseKeeper(
 
         ImmutableArray<ServerAddress> servers = [.. readShards()[0].Tail.Servers];
         var (content, length) = backup.Write(
-            sink => LiveBackup.Download(
-                servers, bytes => sink(stop.IsCancellationRequested ? throw new IOException("It was interrupted.") : bytes), progress,
-                allowsPartial: false),
-            needsAllSlots: true);
+            sink => LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false), needsAllSlots: true);
         var parts = content.Parts.Select(static part => new SnapshotHead(part.Cluster, part.Applied, part.Timestamp));
         var taken = new BaseBackup(backup, [.. parts], length);
         if (!shards.Exists(shard => taken.Find(shard.Cluster) is not null))
@@ -132,9 +145,32 @@ internal sealed class BaseKeeper(
         output.WriteLine($"{backup}: all data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");
     }
 
+    private bool IsIntact(BackupLocation backup, CancellationToken stop)
+    {
+        if (_damaged.Contains(backup.Path))
+            return false;
+        try
+        {
+            using var content = backup.Open();
+            using var interruption = stop.Register(content.Dispose);
+            BackupFile.Verify(backup.Path, content, needsAllSlots: true);
+            return true;
+        }
+        catch (Exception) when (stop.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(stop);
+        }
+        catch (InvalidBackupException damage)
+        {
+            output.WriteLine($"{damage.Message} The backup before it is kept.");
+            _damaged.Add(backup.Path);
+            return false;
+        }
+    }
+
     /// <summary>
-    /// Keeps the newest backup from before the retention, with all that follows. Both the store's clock and this machine's must agree that
-    /// it is that old. The files of other stores stay. A backup is deleted before its log, so an interruption leaves no gap.
+    /// Keeps the newest intact backup from before the retention, with all that follows. Both the store's clock and this machine's must
+    /// agree that it is that old. The files of other stores stay. A backup is deleted before its log, so an interruption leaves no gap.
     /// </summary>
     private void Prune(List<ArchiveProgress> shards, TimeSpan retention, CancellationToken stop)
     {
@@ -142,6 +178,8 @@ internal sealed class BaseKeeper(
         var cutoff = now - (long)retention.TotalMilliseconds;
         var old = series.NewestFirst().Where(file => BaseBackup.TimeOf(file) <= cutoff).Select(TryRead).OfType<BaseBackup>()
             .Where(backup => _newest?.IsRelatedTo(backup) == true && backup.From <= cutoff).ToList();
+        while (old.Count > 1 && !IsIntact(old[0].Location, stop))
+            old.RemoveAt(0);
         if (old is not [var kept, .. var expired])
             return;
         foreach (var backup in expired)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
@@ -9,26 +8,31 @@ namespace AkkaKv.Transfer;
 /// <summary>The server that <c>export --follow</c> writes to. Methods throw <see cref="IOException"/> if it fails or refuses.</summary>
 internal sealed class ExportTarget : IDisposable
 {
-    /// <summary>A longer batch is applied in parts. Redis disconnects a client whose transaction exceeds 1 GB.</summary>
-    private const int TransactionBytesMax = 64 * 1024 * 1024;
+    /// <summary>The memory of a command with its two replies, and of an argument, apart from their bytes.</summary>
+    private const int CommandBytes = 256, ArgumentBytes = 48;
 
-    private readonly ServerAddress _address;
+    private const int FillBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>A batch that takes more memory is applied in parts. Redis disconnects a client whose transaction exceeds 1 GB.</summary>
+    private static readonly long TransactionBytesMax = Math.Min(128 * 1024 * 1024, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
+
     private readonly ImportWarnings _warnings;
     private readonly FailoverConnection _writes, _reads;
     private readonly ChangeWriter _changes;
-    private readonly ReplyReader _parser = new();
     private List<SourceChange> _batch = [];
     private long _batchBytes;
     private int _database;
 
     public ExportTarget(ServerAddress address, ImportWarnings warnings)
     {
-        (_address, _warnings, _writes, _reads) = (address, warnings, new([address]), new([address]));
+        (_warnings, _writes, _reads) = (warnings, new([address]), new([address]));
 
         // Some services have only database 0.
         _changes = new ChangeWriter(_writes, warnings) { MarkerDatabase = 0, Subcommand = "export" };
-        Commands = new CommandWriter(Add);
+        (Commands, Check) = (new CommandWriter(commands => Parse(commands, Add)), new TargetCheck(address, _reads));
     }
+
+    public TargetCheck Check { get; }
 
     /// <summary>Collects the next batch. SELECT holds for the following batches too.</summary>
     public CommandWriter Commands { get; }
@@ -36,21 +40,12 @@ internal sealed class ExportTarget : IDisposable
     /// <summary>True while the target is incomplete anyway, so that a batch need not be one transaction.</summary>
     public bool IsBeingFilled { get; set; } = true;
 
-    /// <summary>Checks that the server can hold a copy of a store.</summary>
-    /// <param name="mayHaveKeys">True if its data may be replaced.</param>
-    public void Require(ClusterId source, bool mayHaveKeys)
+    /// <summary>Passes each command of a <see cref="CommandWriter"/> on.</summary>
+    public static void Parse(ReadOnlySpan<byte> commands, Action<ReadOnlyMemory<byte>[]> onCommand)
     {
-        var reply = _reads.Execute("INFO", "everything");
-        var info = reply.IsError ? throw Unfit($"refuses INFO: {reply.Text}") : ReplyExtensions.ParseInfo(reply.Text);
-        if (info.GetValueOrDefault("cluster_id") == $"{source}")
-            throw Unfit("is a server of the store that is being exported.");
-        if (info.GetValueOrDefault("cluster_enabled") == "1")
-            throw Unfit("is in cluster mode, which --follow does not support.");
-        var policy = info.GetValueOrDefault("maxmemory_policy", "noeviction");
-        if (policy != "noeviction" && info.GetValueOrDefault("maxmemory", "0") != "0")
-            throw Unfit($"evicts keys ({policy}). Set its maxmemory-policy to noeviction until the export has ended.");
-        if (!mayHaveKeys && info.Values.Any(static value => value.StartsWith("keys=", StringComparison.Ordinal)))
-            throw Unfit("has keys. Pass --force to replace all its data.");
+        var parser = new ReplyReader();
+        for (; !commands.IsEmpty && parser.Read(commands, out var command, out var length) == default; commands = commands[length..])
+            onCommand([.. command!.Items.Select(static argument => argument.Bytes)]);
     }
 
     /// <summary>Applies the batch exactly once, or else shows that the target still has all earlier ones.</summary>
@@ -88,20 +83,17 @@ internal sealed class ExportTarget : IDisposable
         _reads.Dispose();
     }
 
-    private IOException Unfit(string problem) => new($"The target {_address} {problem}");
-
-    private void Add(ReadOnlySpan<byte> commands)
+    private void Add(ReadOnlyMemory<byte>[] command)
     {
-        _batchBytes += commands.Length;
-        for (; !commands.IsEmpty && _parser.Read(commands, out var command, out var length) == default; commands = commands[length..])
+        if (command[0].Is("SELECT"))
         {
-            if (command!.Items[0].Bytes.Is("SELECT"))
-                _database = int.Parse(command.Items[1].Bytes.Span, CultureInfo.InvariantCulture);
-            else
-                _batch.Add(new SourceChange(_database, [.. command.Items.Select(static argument => argument.Bytes)]));
+            Check.RequireDatabase(_database = int.Parse(command[1].Span, CultureInfo.InvariantCulture));
+            return;
         }
 
-        if (_batchBytes <= TransactionBytesMax)
+        _batch.Add(new SourceChange(_database, command));
+        _batchBytes += CommandBytes + command.Sum(static argument => ArgumentBytes + (long)argument.Length);
+        if (_batchBytes <= (IsBeingFilled ? FillBytesMax : TransactionBytesMax))
             return;
         if (!IsBeingFilled)
             _warnings.Add($"More than {TextFormat.Bytes(TransactionBytesMax)} has changed at once, and was applied in parts.");

@@ -15,6 +15,9 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
 {
     private const string HasShards = "--follow supports only a store with one shard. Export a file, or remove the other shards first.";
 
+    /// <summary>An import from the target would bring the flush of the target back to the store.</summary>
+    private const string IsImporting = "An import or a restore is writing to the store, or was killed within a minute. Export after it.";
+
     private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How often an idle target is checked for lost writes. It also renews the key that shows them.</summary>
@@ -24,6 +27,7 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
 
     /// <summary>The last time of which the target has had all data; 0 while it is incomplete.</summary>
     private long _completeAt;
+    private bool _isUpToDate;
 
     /// <summary>Returns when the target has every write that was acknowledged before <paramref name="stop"/> was cancelled.</summary>
     /// <exception cref="IOException">The target is unfit or has failed, or the store's log cannot be followed.</exception>
@@ -34,17 +38,21 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
         var warnings = new ImportWarnings(_output);
         using var target = new ExportTarget(address, warnings);
         using var feed = new LogFeed(shard.Servers, _output, stop);
-        target.Require(feed.Cluster, mayHaveKeys: replacesData);
+        target.Check.RequireSettings(feed.Cluster, mayHaveData: replacesData);
 
         using var values = new OfflineValues(files: null);
         var (reader, progress) = (OfflineReplay.CreateReader(values), new ProgressReporter(_output, "Loading", ProgressReporter.Bytes));
         LiveBackup.Download(shard.Servers, reader.Append, progress, allowsPartial: false);
         var replay = new OfflineReplay(reader.Complete(), values, TextWriter.Null);
+        if (replay.State.Staging.IsRestoring)
+            throw new IOException(IsImporting);
+        target.Check.RequireCommands(replay.State);
+        if (stop.IsCancellationRequested)
+            throw new IOException("Stopped before the copy began. The target is unchanged.");
         if (replacesData)
-        {
             target.Commands.Add("FLUSHALL"u8).Add("ASYNC"u8).End();
+        if (replacesData && target.Check.HasFunctions())
             target.Commands.Add("FUNCTION"u8).Add("FLUSH"u8).End();
-        }
 
         _output.WriteLine($"Copying {replay.State.Count} keys to {address}.");
         try
@@ -52,10 +60,11 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
             Follow(feed, replay, new Mirror(replay.State, target, warnings));
             target.Finish();
         }
-        catch (Exception failure) when (failure is IOException or ServerLostException or ColdValueException)
+        catch (Exception failure) when (failure is IOException or ServerLostException or ColdValueException or OutOfMemoryException)
         {
+            var cause = failure is OutOfMemoryException ? "The program's copy of the store has exhausted its memory." : failure.Message;
             var state = _completeAt == 0 ? "The target is incomplete." : $"The target was last complete at {TextFormat.Time(_completeAt)}.";
-            throw new IOException($"{failure.Message} {state}", failure);
+            throw new IOException($"{cause} {state}", failure);
         }
 
         _output.WriteLine($"Stopped. {address} has every write until {TextFormat.Time(_completeAt)}.");
@@ -71,6 +80,8 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
                 throw new IOException($"Entry {entry.Index} has another result than at the servers. Use the program of their release.");
             if (state.Shard is { } shard && shard.Owned.Count < SlotSet.All.Count)
                 throw new IOException(HasShards);
+            if (state.Staging.LastCommit.HoldsExpiryUntil is not null)
+                throw new IOException(IsImporting);
         }
     }
 
@@ -89,18 +100,19 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
             var isCheckDue = Stopwatch.GetElapsedTime(checkedAt) >= CheckInterval;
             checkedAt = isCheckDue ? began : checkedAt;
             mirror.Send(evenIfUnchanged: isCheckDue);
-            Report(mirror.IsIncomplete ? 0 : until);
+            Report(mirror.IsIncomplete ? 0 : until, feed.IsReading);
             if (!mirror.IsIncomplete && BatchInterval - Stopwatch.GetElapsedTime(began) is { Ticks: > 0 } rest)
                 Thread.Sleep(rest);
         }
     }
 
-    private void Report(long completeAt)
+    private void Report(long completeAt, bool isReading)
     {
-        if (completeAt > 0 && _completeAt == 0)
+        var isUpToDate = completeAt > 0 && isReading;
+        if (isUpToDate && !_isUpToDate)
             _output.WriteLine("Up to date, and following. Stop the clients, press Ctrl-C, and start them with the target.");
         else if (completeAt == 0 && _completeAt > 0)
             _output.WriteLine("The target is incomplete while data is copied again, as after a restore or SWAPDB.");
-        _completeAt = completeAt;
+        (_completeAt, _isUpToDate) = (completeAt, isUpToDate);
     }
 }

@@ -10,7 +10,7 @@ namespace AkkaKv.Transfer;
 internal sealed class LogFeed : IDisposable
 {
     /// <summary>The size of the unread entries at which reading pauses.</summary>
-    private const long UnreadBytesMax = 256 * 1024 * 1024;
+    private static readonly long UnreadBytesMax = Math.Min(256 * 1024 * 1024, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -22,6 +22,7 @@ internal sealed class LogFeed : IDisposable
     private readonly CancellationTokenSource _disposal = new();
     private readonly Task _run;
     private long _unreadBytes;
+    private volatile bool _isReading;
 
     /// <param name="stop">Ends the feed with the last write that was acknowledged before.</param>
     /// <exception cref="IOException">No server can send its log.</exception>
@@ -36,6 +37,9 @@ internal sealed class LogFeed : IDisposable
     }
 
     public ClusterId Cluster { get; }
+
+    /// <summary>True if the last attempt has reached the end of the log.</summary>
+    public bool IsReading => _isReading;
 
     /// <summary>Returns the entries that have arrived, which may be none; null after the last.</summary>
     /// <exception cref="IOException">The log cannot be continued.</exception>
@@ -70,7 +74,8 @@ internal sealed class LogFeed : IDisposable
         for (long? stoppedAt = null; !_disposal.Token.WaitHandle.WaitOne(PollInterval);)
         {
             stoppedAt ??= stop.IsCancellationRequested ? Stopwatch.GetTimestamp() : null;
-            if (step.Try(Poll) && stoppedAt is not null)
+            _isReading = step.Try(Poll);
+            if (_isReading && stoppedAt is not null)
                 return;
             if (stoppedAt is { } time && Stopwatch.GetElapsedTime(time) > StopTimeout)
                 throw new InvalidDataException("No server of the store has confirmed the end of its log.");

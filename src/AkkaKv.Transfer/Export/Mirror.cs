@@ -26,7 +26,7 @@ internal sealed class Mirror : IWriteObserver
     /// <summary>The target removes keys and fields by its own clock, so a patch must not rely on one that expires this soon.</summary>
     private const long ExpiryMarginMilliseconds = 60_000;
 
-    private static readonly SystemTable[] Definitions = [SystemTables.Libraries, SystemTables.LoadedScripts, IndexTable.Table];
+    public static readonly SystemTable[] Definitions = [SystemTables.Libraries, SystemTables.LoadedScripts, IndexTable.Table];
 
     private readonly KeyValueState _state;
     private readonly ExportTarget _target;
@@ -37,7 +37,10 @@ internal sealed class Mirror : IWriteObserver
     private readonly HashSet<int> _replaced = [];
     private readonly Dictionary<KeyName, Item> _sent = [];
     private readonly Dictionary<SystemTable, Tree> _sentDefinitions = [];
-    private readonly List<(KeyName Name, Item Item)> _patched = [];
+    private readonly List<(KeyName Name, Item Item, long DueAt)> _patched = [];
+
+    /// <summary>The target may lack the other databases.</summary>
+    private readonly HashSet<int> _usedDatabases = [0];
 
     /// <summary>The databases that have yet to be copied, each with the cursor of its scan.</summary>
     private readonly SortedDictionary<int, long> _cursors = [];
@@ -54,6 +57,9 @@ internal sealed class Mirror : IWriteObserver
 
     /// <summary>True if the target lacks a part of the data after the last <see cref="Send"/>.</summary>
     public bool IsIncomplete => _cursors.Count > 0 || _changed.Count > 0;
+
+    public static Tree DefinitionsIn(KeyValueState state, SystemTable table) =>
+        (state.Find(table.Name, Databases.SystemDatabase) as CollectionItem)?.Elements ?? default;
 
     public void OnWrite(int database, Item? old, Item? item)
     {
@@ -76,7 +82,7 @@ internal sealed class Mirror : IWriteObserver
         _replaced.Clear();
         foreach (var table in Definitions)
         {
-            var current = (_state.Find(table.Name, Databases.SystemDatabase) as CollectionItem)?.Elements ?? default;
+            var current = DefinitionsIn(_state, table);
             _exporter.WriteDefinitions(table.Name, _sentDefinitions.GetValueOrDefault(table), current);
             _sentDefinitions[table] = current;
         }
@@ -95,8 +101,12 @@ internal sealed class Mirror : IWriteObserver
 
     private void Flush(int database)
     {
-        _exporter.Select(database);
-        _target.Commands.Add("FLUSHDB"u8).Add("ASYNC"u8).End();
+        if (_usedDatabases.Contains(database))
+        {
+            _exporter.Select(database);
+            _target.Commands.Add("FLUSHDB"u8).Add("ASYNC"u8).End();
+        }
+
         _changed.RemoveWhere(name => name.Database == database);
         foreach (var name in _sent.Keys.Where(name => name.Database == database))
             _sent.Remove(name);
@@ -124,10 +134,11 @@ internal sealed class Mirror : IWriteObserver
         var item = stored is ColdItem cold ? cold.Read(ItemAccess.Copy) : stored?.Pin();
         var now = _state.ExpiryTime;
         _exporter.Select(name.Database);
-        _sent.Remove(name, out var old);
-        if (old is not null && item is not null && OutlastsPatch(old) && OutlastsPatch(item) && _patcher.TryWrite(old, item))
+        _usedDatabases.Add(name.Database);
+        if (_sent.Remove(name, out var old) && item is not null && Math.Min(old.DueAt, item.DueAt) is var dueAt
+            && IsFurtherThan(dueAt, ExpiryMarginMilliseconds) && _patcher.TryWrite(old, item))
         {
-            _patched.Add((name, item));
+            _patched.Add((name, item, dueAt));
         }
         else
         {
@@ -138,33 +149,41 @@ internal sealed class Mirror : IWriteObserver
             _exporter.Write(name.Database, item, now);
         }
 
-        // Most long strings never change, and one that is kept must be copied when it does.
+        // Most long strings never change, and one that is kept must be copied when it does. Pinning a record has copied it already.
         var bytes = ItemDiff.BytesOf(item);
         var isWorthKeeping = _state.IsTiered
             ? item is CollectionItem && bytes > TieredPatchedBytesMin
             : (item is CollectionItem || isWritten) && bytes >= PatchedBytesMin;
-        if (isWorthKeeping && ItemPatcher.LengthCommandOf(item.Type) is not null)
+        if (isWorthKeeping && stored is not RecordItem && ItemPatcher.LengthCommandOf(item.Type) is not null)
             _sent[name] = item;
         return item.SnapshotBytes;
     }
 
-    private bool OutlastsPatch(Item item) =>
-        item.DueAt > Math.Max(_state.Timestamp, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) + ExpiryMarginMilliseconds;
+    private bool IsFurtherThan(long time, long milliseconds) =>
+        time > Math.Max(_state.Timestamp, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) + milliseconds;
 
-    /// <summary>A patch relies on what the target had, which another client may have changed.</summary>
+    private void SendAgain(KeyName name)
+    {
+        _sent.Remove(name);
+        _changed.Add(name);
+    }
+
+    /// <summary>A patch relies on what the target had, which may have expired during a delay, or been changed by a client.</summary>
     private void CheckPatches()
     {
+        foreach (var late in _patched.Where(key => !IsFurtherThan(key.DueAt, ExpiryMarginMilliseconds / 2)))
+            SendAgain(late.Name);
+        _patched.RemoveAll(key => _changed.Contains(key.Name));
         var reads = _patched.SelectMany(static key => new[]
         {
             Arg.Command("SELECT", key.Name.Database), [Arg.Of(ItemPatcher.LengthCommandOf(key.Item.Type)!), key.Name.Key],
         }).ToList();
-        foreach (var ((name, item), reply) in _patched.Zip((reads.Count == 0 ? null : _target.TryRead(reads))?.Chunk(2) ?? []))
+        foreach (var ((name, item, _), reply) in _patched.Zip((reads.Count == 0 ? null : _target.TryRead(reads))?.Chunk(2) ?? []))
         {
             if (!reply[1].IsError && reply[1].Integer == LengthOf(item))
                 continue;
             _warnings.Add($"Key {Arg.Quote(name.Key)} has another length in the target, and is sent again. Does a client write there?");
-            _sent.Remove(name);
-            _changed.Add(name);
+            SendAgain(name);
         }
 
         _patched.Clear();

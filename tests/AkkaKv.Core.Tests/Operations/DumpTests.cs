@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.State;
@@ -72,6 +74,19 @@ public sealed class DumpTests
             string[] command = ["RESTORE", "k", "0", WithChecksum(content, version: 15)];
             return TestCommands.ValidateAt(log.State.Level, command) ?? log.Do(command).TrimStart('-');
         }
+    }
+
+    [Theory]
+    [InlineData(long.MaxValue, 1000, DumpedElements.BadFormat)]
+    [InlineData(3999, 0, LegacyErrors.TooMuchWork)]
+    public void Names_of_a_compact_hash_are_paid_for_even_if_it_has_no_values(long workMax, long work, string error)
+    {
+        var limits = DumpLimits.Import with { WorkMax = workMax, Meter = new DumpMeter() };
+        byte[] names = [1, 0x43, 0xE8, .. new byte[1000]];
+
+        Assert.Equal(error, new DumpedElements(DumpType.NamesAndValues, ItemType.Hash, names, limits).Check());
+
+        Assert.InRange(limits.Meter.Work, work, work + 4);
     }
 
     [Theory]

@@ -121,6 +121,21 @@ public sealed class StreamDumpTests
         Assert.InRange(restored, 1_000, 19_000);
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.V7, "x\0\u00FF\u00FF")]
+    [InlineData(FeatureLevel.V8, "x\u007F\u00FF")]
+    public void String_at_a_boundary_of_the_back_length_is_dumped_as_by_Redis_8_from_level_8(int level, string end)
+    {
+        var (log, value) = (AtLevel(level), new string('x', 16_378));
+        log.Do("XADD", "k", "1-1", "f", value);
+
+        var dump = log.Do("DUMP", "k")[1..^1];
+
+        Assert.Contains(end, dump, StringComparison.Ordinal);
+        Assert.Equal("OK", log.Do("RESTORE", "copy", "0", dump));
+        Assert.Equal(log.Do("XRANGE", "k", "-", "+"), log.Do("XRANGE", "copy", "-", "+"));
+    }
+
     /// <summary>A dump stores field names once, but they count toward the limit for every entry that uses them.</summary>
     [Theory]
     [InlineData(50, null)]

@@ -150,6 +150,33 @@ public sealed class ArchiveTests : ProcessTestBase
     }
 
     [HeavyFact]
+    public async Task Series_of_plain_backups_is_continued_and_a_damaged_one_does_not_displace_an_older()
+    {
+        var server = await StartServerAsync();
+        await server.ExpectAsync($"SET ballast {new string('x', 60_000)}", "+OK");
+        foreach (var value in new[] { "1", "2", "3" })
+        {
+            await WriteAsync(server, value);
+            await RunAsync(["backup", Series, "--servers", server.Address]);
+        }
+
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+        await RunAsync(["backup", Series, "--check"], 0, "without a log", "has no gap and no damage");
+
+        var (plain, content) = (Backups, File.ReadAllBytes(Backups[2]));
+        content[^100] ^= 1;
+        File.WriteAllBytes(plain[2], content);
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        archiver = Follow(server, RunningArchiver.Quick with { Retention = TimeSpan.FromSeconds(3) });
+        await archiver.WaitForOutputAsync($"Deleted {plain[0]}");
+        await archiver.StopAsync();
+        Assert.Contains("The backup before it is kept", archiver.Output);
+        Assert.Contains(plain[1], Backups);
+    }
+
+    [HeavyFact]
     public async Task Shard_that_joins_a_plain_store_is_archived_and_its_missing_log_is_noticed()
     {
         TransferStore first = Own(new TransferStore(isClusterMode: true)), second = Own(new TransferStore(isClusterMode: true));

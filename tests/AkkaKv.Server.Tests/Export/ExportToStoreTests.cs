@@ -14,6 +14,9 @@ public sealed class ExportToStoreTests : ExportTestBase
         using RawClient source = StoreContent.Connect(servers[0]), target = StoreContent.Connect(servers[1]);
         var (dataset, changes) = (new RandomDataset(seed: 1), new LargeValueChanges(seed: 1));
         var scripts = StoreContent.Fill(source, [.. dataset.Small(), .. changes.Fill()]);
+        target.Require("FUNCTION", "LOAD", "#!lua name=old\nredis.register_function('old', function() end)");
+        await AssertRefusedAsync(servers[0], servers[1], "has functions. Pass --force");
+        await RunAsync(["export", $"redis://{servers[1].Address}/3", "--follow", "--servers", servers[0].Address], 2, "name a database");
         target.Require("SET", "old", "1");
         await AssertRefusedAsync(servers[0], servers[1], "has keys. Pass --force");
         await AssertRefusedAsync(servers[0], servers[0], "is a server of the store that is being exported", "--force");

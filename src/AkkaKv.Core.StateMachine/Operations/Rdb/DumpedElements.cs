@@ -108,7 +108,15 @@ internal ref struct DumpedElements
         }
         else
         {
-            if (form != CountedNames || !DumpedLength.TryRead(ref _remaining, out var count)) return false;
+            if (form != CountedNames || !DumpedLength.TryRead(ref _remaining, out var count) || count > (ulong)_remaining.Length)
+                return false;
+            if ((long)count * WorkOfName > _limits.WorkMax)
+            {
+                Error = LegacyErrors.TooMuchWork;
+                return false;
+            }
+
+            _limits.Meter?.Add((long)count);
             for (_names = _remaining; count > 0; count--)
             {
                 if (!DumpedString.TryRead(ref _remaining, out _, _limits.Features)) return false;

@@ -4,7 +4,8 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>Builds a listpack: see <see cref="Packing.ListPack"/>.</summary>
-internal sealed class ListPackWriter
+/// <param name="hasShortBackLengths">True for the form of Redis 8.8 and Valkey 9. It differs from Redis 7's for three lengths.</param>
+internal sealed class ListPackWriter(bool hasShortBackLengths = false)
 {
     private const int HeaderBytes = sizeof(uint) + sizeof(ushort);
     private const int EndBytes = 5;
@@ -68,7 +69,7 @@ internal sealed class ListPackWriter
         _pack.Write(header);
         _pack.Write(text);
         var length = header.Length + text.Length;
-        var bytes = PackedElements.BackLengthBytes(length);
+        var bytes = PackedElements.BackLengthBytes(length) - (hasShortBackLengths && PackedElements.HasTwoBackLengths(length) ? 1 : 0);
         var end = _pack.GetSpan(EndBytes);
         for (var i = bytes - 1; i >= 0; i--, length >>= 7) end[i] = (byte)((length & 0x7F) | (i == 0 ? 0 : 0x80));
         _pack.Advance(bytes);

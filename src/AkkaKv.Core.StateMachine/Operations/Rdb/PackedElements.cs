@@ -109,11 +109,7 @@ internal ref struct PackedElements
         return true;
     }
 
-    /// <summary>
-    /// For a length that just fills its 7-bit groups, Redis 7 writes an extra leading zero byte, and Redis 8.8 and Valkey 9 do not.
-    /// </summary>
-    private readonly bool HasShortBackLength(int length) =>
-        length is 0x3FFF or 0x1F_FFFF or 0xFFF_FFFF && ReadsNewEncodings && ByteAt(length) != 0;
+    private readonly bool HasShortBackLength(int length) => HasTwoBackLengths(length) && ReadsNewEncodings && ByteAt(length) != 0;
 
     private readonly PackedEntry ReadListPack()
     {
@@ -157,6 +153,11 @@ internal ref struct PackedElements
     /// <summary>Returns the size of the back length that follows a listpack element.</summary>
     public static int BackLengthBytes(long length) =>
         length switch { < 0x80 => 1, < 0x3FFF => 2, < 0x1F_FFFF => 3, < 0xFFF_FFFF => 4, _ => 5 };
+
+    /// <summary>
+    /// For a length that just fills its 7-bit groups, Redis 7 writes an extra leading zero byte, and Redis 8.8 and Valkey 9 do not.
+    /// </summary>
+    public static bool HasTwoBackLengths(int length) => length is 0x3FFF or 0x1F_FFFF or 0xFFF_FFFF;
 
     private static long NumberOf(in PackedEntry entry, ReadOnlySpan<byte> bytes) => bytes.IsEmpty ? entry.Number : ReadInteger(bytes);
 
