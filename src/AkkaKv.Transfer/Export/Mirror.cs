@@ -130,7 +130,7 @@ internal sealed class Mirror : IWriteObserver
     /// <summary>Returns about the bytes of the key.</summary>
     private long Write(KeyName name, bool isWritten)
     {
-        var stored = _state.TableOf(name.Database)?.FindStored(name.Key, name.Hash, ItemAccess.Copy);
+        var stored = _state.TableOf(name.Database)?.FindStored(name.Key, name.Hash);
         var item = stored is ColdItem cold ? cold.Read(ItemAccess.Copy) : stored?.Pin();
         var now = _state.ExpiryTime;
         _exporter.Select(name.Database);

@@ -29,7 +29,7 @@ public sealed class ExportToStoreTests : ExportTestBase
 
         StoreContent.AssertEqual(ReadWithoutTimes(source, scripts), ReadWithoutTimes(target, scripts));
         Assert.Equal(StoreContent.ReadIndexes(source, "shared-alias"), StoreContent.ReadIndexes(target, "shared-alias"));
-        Assert.Contains("cmdstat_linsert", target.Require("INFO", "commandstats").Text);
+        Assert.Matches("(?s)(?=.*cmdstat_linsert)(?=.*cmdstat_setrange)", target.Require("INFO", "commandstats").Text);
 
         var file = Folder.At("dump.rdb");
         await RunAsync(["export", file, "--rdb", "--servers", servers[0].Address], 0, "does not carry the search indexes");
@@ -71,6 +71,27 @@ public sealed class ExportToStoreTests : ExportTestBase
         target.Require("FLUSHALL");
         Assert.Equal(ExitCode.RuntimeFailure, await export.ExitCodeAsync());
         Assert.Contains("the target has lost writes. The target was last complete at", export.Errors);
+    }
+
+    [HeavyFact]
+    public async Task Export_needs_little_more_memory_than_the_data()
+    {
+        var servers = await Task.WhenAll(StartServerAsync(), StartServerAsync());
+        using RawClient source = StoreContent.Connect(servers[0]), target = StoreContent.Connect(servers[1]);
+        source.RequireAll([.. Enumerable.Range(0, 300_000).Select(static i => new[] { "XADD", "stream", "*", "a", $"{i}", "b", "job" })]);
+        var export = Start(
+            ["export", $"redis://{servers[1].Address}", "--follow", "--servers", servers[0].Address],
+            new() { ["DOTNET_GCHeapHardLimit"] = $"0x{192 << 20:X}" });
+        await export.WaitForOutputAsync("Up to date");
+
+        foreach (var keys in Enumerable.Range(0, 12_000).Chunk(200))
+        {
+            source.RequireAll([.. keys.Select(static i => new[] { "SET", $"k{i}", new string('x', 8000) })]);
+            await Wait.UntilAsync(() => target.Require("EXISTS", $"k{keys[^1]}").Integer == 1);
+        }
+
+        await StopAsync(export);
+        target.Run("DBSIZE => 12001", "XLEN stream => 300000");
     }
 
     private static List<string> ReadWithoutTimes(RawClient client, List<string> scripts) =>

@@ -17,7 +17,7 @@ internal sealed class LargeValueChanges(int seed)
     [
         $"APPEND string {Text()}", $"RPUSH list e{i % 700}", $"SADD set e{i}", $"ZADD zset {i} e{i}", $"HSET hash e{i} {Text()}",
         AddEntry(),
-    ]).Concat(["XGROUP CREATE stream g0 0", "XGROUP CREATE stream g1 500"]).Select(Split);
+    ]).Concat(["SETRANGE string 100000 end", "XGROUP CREATE stream g0 0", "XGROUP CREATE stream g1 500"]).Select(Split);
 
     /// <summary>Some of the commands fail, because of what the earlier ones have done.</summary>
     public IEnumerable<string[]> Next(int count) =>
