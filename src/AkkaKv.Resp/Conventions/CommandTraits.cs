@@ -39,8 +39,8 @@ internal static class CommandTraits
 
     private static readonly FrozenSet<string> WithoutKey = Set("""
         acl backup bgerase bgrewriteaof bgsave client cluster command config dbsize debug echo flushall flushdb function info keys lastsave
-        latency lolwut member module ping publish pubsub randomkey readonly readwrite role save scan script shard slowlog stage swapdb time
-        wait waitaof
+        latency lolwut member module ping psync publish pubsub randomkey readonly readwrite replconf role save scan script shard slowlog
+        stage swapdb sync time wait waitaof
         ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.config ft.create ft.cursor ft.drop ft.dropindex
         ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.tagvals
         """);
