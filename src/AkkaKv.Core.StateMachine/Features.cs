@@ -275,7 +275,7 @@ internal sealed record Features
     /// <summary>RESTORE reads the compact hashes of Redis 8.10.</summary>
     public bool ReadsCompactHashes { get; private init; }
 
-    /// <summary>DUMP packs the strings of a stream as Redis 8.8 does, which cannot read Redis 7's form of three lengths.</summary>
+    /// <summary>DUMP writes streams as Redis 8.8 does: see <see cref="Operations.Rdb.PackedElements.HasTwoBackLengths"/>.</summary>
     public bool DumpsShortBackLengths { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>

@@ -40,7 +40,7 @@ internal sealed class SourceOptions(string role = SourceOptions.Source)
         }
 
         if (role != Source && uri.AbsolutePath is not ("" or "/" or "/0"))
-            throw new ConfigurationProblemException($"The {role} URL must not name a database: each is copied to the one of its number.");
+            throw new ConfigurationProblemException($"The {role} URL must not name a database, because all databases are copied.");
         var isSecure = uri.Scheme is "rediss" or "valkeys";
         if (!isSecure && tls != new Tls())
             throw new ConfigurationProblemException($"--{role}-cacert, --{role}-cert and --{role}-key need a rediss:// URL.");

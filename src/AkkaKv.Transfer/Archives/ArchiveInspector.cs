@@ -33,7 +33,7 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
     {
         foreach (var (backup, next) in ReadBackups())
         {
-            // Backups from before the archive of the log promise nothing between them.
+            // The time between two backups is not expected to be recoverable if archiving of the log began later.
             var isRelated = next?.IsRelatedTo(backup) == true;
             var isPlain = isRelated && !backup.Parts.Any(part => SegmentsOf(part) is [var first, ..] && first.Until < next!.From);
             var end = isRelated ? new RecoveryPoint(Timestamp: next!.From - 1) { Text = $"{next.Location}" } : RecoveryPoint.End;

@@ -59,7 +59,7 @@ internal sealed class BaseKeeper(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The series is as good as before the interrupted step.
+            // An interrupted backup or deletion leaves the series valid.
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class ExportTarget : IDisposable
     /// <summary>True while the target is incomplete anyway, so that a batch need not be one transaction.</summary>
     public bool IsBeingFilled { get; set; } = true;
 
-    /// <summary>Passes each command of a <see cref="CommandWriter"/> on.</summary>
+    /// <summary>Splits the output of a <see cref="CommandWriter"/> into commands.</summary>
     public static void Parse(ReadOnlySpan<byte> commands, Action<ReadOnlyMemory<byte>[]> onCommand)
     {
         var parser = new ReplyReader();

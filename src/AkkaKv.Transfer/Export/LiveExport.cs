@@ -15,8 +15,9 @@ internal sealed class LiveExport(ImmutableArray<ServerAddress> servers, ServerAd
 {
     private const string HasShards = "--follow supports only a store with one shard. Export a file, or remove the other shards first.";
 
-    /// <summary>An import from the target would bring the flush of the target back to the store.</summary>
-    private const string IsImporting = "An import or a restore is writing to the store, or was killed within a minute. Export after it.";
+    /// <summary>If the store imports from the target, flushing the target would flush the store too.</summary>
+    private const string IsImporting =
+        "An import or a restore is writing to the store. Export when it has ended; one that was killed ends after a minute.";
 
     private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(100);
 

@@ -17,7 +17,7 @@ internal sealed class Mirror : IWriteObserver
     /// <summary>How much of a database is copied before the log is applied again.</summary>
     private const int CopiedBytesMax = 1024 * 1024;
 
-    /// <summary>A value of this size is patched. Its last version is kept for that, and shares its memory until it changes.</summary>
+    /// <summary>A value of this size is patched, unless it is a record. Its last version is kept, and shares its memory.</summary>
     private const int PatchedBytesMin = 4 * 1024;
 
     /// <summary>With tiering, a smaller value may leave memory, and a kept version would prevent that.</summary>
@@ -39,7 +39,7 @@ internal sealed class Mirror : IWriteObserver
     private readonly Dictionary<SystemTable, Tree> _sentDefinitions = [];
     private readonly List<(KeyName Name, Item Item, long DueAt)> _patched = [];
 
-    /// <summary>The target may lack the other databases.</summary>
+    /// <summary>Only these are ever flushed, because the target may lack the others.</summary>
     private readonly HashSet<int> _usedDatabases = [0];
 
     /// <summary>The databases that have yet to be copied, each with the cursor of its scan.</summary>
