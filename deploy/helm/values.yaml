@@ -1,7 +1,9 @@
 # docs/kubernetes.md explains how to install, scale and repair a release.
+# The servers of shard N are the StatefulSet NAME-N. Clients use the Service NAME, and the Service NAME-servers names each pod.
+# Unlike Valkey's chart, this one always has a password and TLS between servers, ignores `global`, and refuses unknown values.
 # A value that is commented out has its default in defaults.yaml. Once it has another, an upgrade that leaves it out is refused.
 
-# The server's image, release 0.3.0 or later; IPv6 requires 0.4.0. It can also be one string, as in `image: example.org/akkakv:0.4.0`.
+# The server's image. It can also be one string, as in `image: example.org/akkakv:0.5.0`.
 # An empty tag is that of the chart's own image.
 # image:
 #   registry: ""    # replaces the host in repository
@@ -45,21 +47,26 @@ imagePullSecrets: []
 #   usersExistingSecret: ""
 
 tls:
-  # A Secret with tls.crt, tls.key and ca.crt. If empty, the chart generates NAME-tls once.
+  # A Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. If empty, the chart generates NAME-tls once.
+  # The certificate must allow server and client authentication, and have these names:
+  #   *.NAME-servers.NAMESPACE.svc.cluster.local    for the servers, the Jobs, and Sentinel and cluster clients
+  #   NAME.NAMESPACE.svc.cluster.local              for clients of the Service, with any shorter form that they use
+  #   localhost                                     for `kubectl port-forward` and `kubectl exec`
+  # An upgrade that scales cannot also change this, clients or auth.
   # existingSecret: ""
 
   # Whether clients must use TLS. The servers always use it with each other.
   # clients: true
 
-  # Further host names for the generated certificate.
+  # Further host names for the generated certificate, such as that of a load balancer. Set them at the installation.
   extraNames: []
 
-# The volume of each server: four times its data, plus 400 MB. To change it later, see "Enlarge the volumes" in docs/kubernetes.md.
+# The volume of each server; docs/sizing.md gives its size. To change it later, see "Enlarge the volumes" in docs/kubernetes.md.
 # storage:
 #   size: 10Gi
 #   className: ""    # empty for the default storage class
 
-# Unless max-memory is set, the data may fill 60% of the memory limit.
+# The resources of each server; see docs/sizing.md. Unless max-memory is set, it follows from the memory limit.
 resources:
   requests:
     cpu: 500m
@@ -98,7 +105,8 @@ serviceAccount:
   annotations: {}
   automount: false
 
-# The Service for clients. Empty values leave the choice to Kubernetes.
+# The Service for clients, with Sentinel on 26379 and the status page on 8080. It leads to the ready servers of shard 0.
+# Empty values leave the choice to Kubernetes.
 service:
   # NodePort and LoadBalancer expose only the client port. Sentinel and HTTP remain at the Service NAME-servers.
   type: ClusterIP
@@ -183,6 +191,7 @@ backup:
 # deadline and resources of backup. With backup.continuous, it has the resources of a server.
 restore:
   # A backup in S3, or a prefix with a final slash for the newest data there. Empty for no template.
+  # A failed Job is not repeated, because it may have restored the data, and a second restore would discard the writes since.
   source: ""
   # The time to return to with a continuous backup, such as "2030-01-31T14:29:59Z".
   until: ""
@@ -192,10 +201,12 @@ restore:
   users: false
 
 # These require the Prometheus Operator. The labels are those by which your Prometheus selects such objects.
+# The PodMonitor scrapes each shard as a job of its own.
 podMonitor:
   enabled: false
   labels: {}
 # The rules cover every AkkaKv that the Prometheus scrapes, so enable them in one release only.
+# AkkaKvNoBackup is left out unless backup.target is set.
 prometheusRule:
   enabled: false
   labels: {}
