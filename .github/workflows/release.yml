@@ -115,7 +115,10 @@ jobs:
         with:
           environment-name: redis
           create-args: --channel conda-forge redis-server=8.8.0
-      - run: .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
+      - run: '"$MAMBA_EXE" create --yes --name valkey --channel conda-forge valkey-server=9.1.0'
+      - run: >-
+          .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
+          --valkey "$MAMBA_ROOT_PREFIX/envs/valkey/bin/valkey-server"
       - run: REDIS_SERVER="$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server" dotnet test tests/AkkaKv.Server.Tests --filter ExportToRedisTests
         env: { AKKAKV_TEST_HEAVY: 1, AKKAKV_TEST_NO_SKIPS: 1 }
 

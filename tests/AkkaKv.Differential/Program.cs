@@ -7,7 +7,7 @@ var generator = new Generator();
 var firstSeed = new Option<int>("--seed") { Description = "Seed of the first episode.", DefaultValueFactory = _ => 1 };
 var episodes = new Option<int>("--episodes") { Description = "Number of consecutive seeds to run.", DefaultValueFactory = _ => 2000 };
 var group = new Option<string>("--group") { Description = "Skips the episodes of other command groups." };
-var port = new Option<int>("--port") { Description = "First of four free loopback ports.", DefaultValueFactory = _ => 24_310 };
+var port = new Option<int>("--port") { Description = "First of five free loopback ports.", DefaultValueFactory = _ => 24_310 };
 var verbose = new Option<bool>("--verbose") { Description = "Prints every command." };
 var cold = new Option<bool>("--cold") { Description = "Keeps all values only on disk. Set TMPDIR to a tmpfs." };
 var redisPath = new Option<string>("--redis")
@@ -15,10 +15,16 @@ var redisPath = new Option<string>("--redis")
     Description = "The redis-server executable, version 8.8.",
     DefaultValueFactory = _ => Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "redis-server",
 };
+var valkeyPath = new Option<string?>("--valkey")
+{
+    Description = "The valkey-server executable, version 9.1. Only its list of commands is compared.",
+    DefaultValueFactory = _ => Environment.GetEnvironmentVariable("VALKEY_SERVER"),
+};
+var rewrite = new Option<bool>("--record") { Description = "Rewrites the names of commands in docs/reference/unsupported.md." };
 group.AcceptOnlyFromAmong([.. generator.Groups]);
 var root = new RootCommand("Compares AkkaKv with Redis on generated commands.")
 {
-    firstSeed, episodes, group, redisPath, port, cold, verbose,
+    firstSeed, episodes, group, redisPath, valkeyPath, rewrite, port, cold, verbose,
 };
 root.SetAction(options =>
 {
@@ -56,6 +62,11 @@ int Run(ParseResult options)
     var misdeclared = CommandDeclarations.Compare(redis, akkaKv, skipped);
     misdeclared.ForEach(Console.WriteLine);
 
+    using var valkey = options.GetValue(valkeyPath) is { } path ? servers.StartValkey(path) : null;
+    if (valkey is null) Console.WriteLine("Skipped, because --valkey is not given: Valkey's commands in docs/reference/unsupported.md");
+    var undocumented = UnsupportedPage.Check(akkaKv, redis, valkey, options.GetValue(rewrite));
+    undocumented.ForEach(Console.WriteLine);
+
     // Redis has the commands of vector sets in no category.
     var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(akkaKv, "write"));
     var report = new Report();
@@ -85,5 +96,5 @@ int Run(ParseResult options)
     }
 
     report.Print(Console.Out);
-    return report.HasFailed || uncovered.Count + misdeclared.Count > 0 ? 1 : 0;
+    return report.HasFailed || uncovered.Count + misdeclared.Count + undocumented.Count > 0 ? 1 : 0;
 }

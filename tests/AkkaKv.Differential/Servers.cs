@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Differential;
 
-/// <summary>Runs Redis and a one-server AkkaKv cluster on four consecutive loopback ports, in a temporary directory.</summary>
+/// <summary>Runs Redis, a one-server AkkaKv cluster and Valkey on five consecutive loopback ports, in a temporary directory.</summary>
 internal sealed class Servers(int port) : IDisposable
 {
     /// <summary>Returns "a" once the cluster has committed feature level 3, which has the corrected commands.</summary>
@@ -12,17 +12,11 @@ internal sealed class Servers(int port) : IDisposable
     private readonly ProcessCluster _akkaKv = new(
         1, options: new() { BaseSettings = "", PortsOf = _ => new(Cluster: port + 2, Client: port + 1, Http: port + 3) });
 
-    private ChildProcess? _redis;
+    private readonly List<ChildProcess> _others = [];
 
-    public Connection StartRedis(string executable)
-    {
-        RequireFree(port);
+    public Connection StartRedis(string executable) => Start(executable, port);
 
-        // A high timer frequency ends the 1 ms timeouts of blocking commands on time.
-        _redis = new([executable, "--bind", "127.0.0.1", "--port", $"{port}", "--save", "", "--hz", "500"], directory: _akkaKv.Folder);
-        _redis.WaitUntil(() => RawClient.TryAsk(new(IPAddress.Loopback, port), "PING") == "+PONG", "Redis replies");
-        return new Connection(port);
-    }
+    public Connection StartValkey(string executable) => Start(executable, port + 4);
 
     /// <param name="isCold">True to drop all values from memory, and to leave time for that before each command.</param>
     public Connection StartAkkaKv(bool isCold)
@@ -37,8 +31,20 @@ internal sealed class Servers(int port) : IDisposable
 
     public void Dispose()
     {
-        _redis?.Dispose();
+        _others.ForEach(static server => server.Dispose());
         _akkaKv.Dispose();
+    }
+
+    private Connection Start(string executable, int clientPort)
+    {
+        RequireFree(clientPort);
+
+        // A high timer frequency ends the 1 ms timeouts of blocking commands on time.
+        var server = new ChildProcess(
+            [executable, "--bind", "127.0.0.1", "--port", $"{clientPort}", "--save", "", "--hz", "500"], directory: _akkaKv.Folder);
+        _others.Add(server);
+        server.WaitUntil(() => RawClient.TryAsk(new(IPAddress.Loopback, clientPort), "PING") == "+PONG", $"{executable} replies");
+        return new Connection(clientPort);
     }
 
     /// <summary>The test flushes whatever it connects to, so the port must not belong to another server.</summary>
