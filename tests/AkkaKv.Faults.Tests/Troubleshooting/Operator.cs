@@ -46,6 +46,14 @@ internal sealed class Operator(ProcessCluster cluster, ICollection<string> seen)
     public static void MoveAside(ServerUnderTest server) =>
         Directory.Move(server.DataDirectory, $"{server.DataDirectory}.{Guid.NewGuid():N}");
 
+    /// <summary>Repeats the cause of a condition until it has been observed.</summary>
+    public static async Task RepeatUntilAsync(Action cause, Task observation)
+    {
+        while (await Task.WhenAny(observation, Task.Delay(5)) != observation)
+            cause();
+        await observation;
+    }
+
     /// <summary>Waits until the page of a server, <c>status</c> and <c>doctor</c> agree on a condition.</summary>
     /// <param name="isLocal">True if the server also finds the condition by itself, for <c>/readyz</c> and its log.</param>
     /// <returns>The output of <c>status</c>.</returns>

@@ -137,8 +137,6 @@ public sealed class SickServerAdviceTests
     private static async Task WhileWritingAsync(ServerUnderTest server, Task observation)
     {
         using var client = Operator.LogIn(server);
-        while (await Task.WhenAny(observation, Task.Delay(5)) != observation)
-            client.Do("NOVELTY", "load", new string('x', 10_000));
-        await observation;
+        await Operator.RepeatUntilAsync(() => client.Do("NOVELTY", "load", new string('x', 10_000)), observation);
     }
 }

@@ -254,6 +254,7 @@ public sealed class TroubleshootingTests : IDisposable
         var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(SmallDisks: 2));
         var person = Operate(cluster);
         Prerequisite.Require(cluster.HasSmallDisks ? null : cluster.NoSmallDisksReason);
+        var transcript = new Transcript("Full disks", cluster);
         using var subscriber = cluster[3].Connect();
         subscriber.Require("SUBSCRIBE", "news");
         using var client = cluster[1].Connect();
@@ -273,12 +274,16 @@ public sealed class TroubleshootingTests : IDisposable
             await Wait.UntilAsync(() => Grow(third) && subscriber.Socket.Poll(100_000, SelectMode.SelectRead), "the subscriber is dropped");
             Assert.Equal("", subscriber.ReadToEnd());
             Assert.Contains("its disk is full", await person.ExpectAsync("degraded", cluster[1]));
+            await Operator.RepeatUntilAsync(third.FillUp, transcript.RunNextAsync());
 
             using var second = SmallDisk.Fill(cluster[2].DataDirectory);
             await Wait.UntilAsync(() => !Grow(second), "writes are refused");
             Assert.Contains("add disk space", await person.ExpectAsync("disks_full", cluster[1], isLocal: true));
+            await Operator.RepeatUntilAsync(() => Grow(second), transcript.RunNextAsync());
         }
 
+        await transcript.RunNextAsync();
+        transcript.ExpectEnd();
         await person.ExpectIntactAsync(cluster[3]);
 
         bool Grow(SmallDisk disk)
