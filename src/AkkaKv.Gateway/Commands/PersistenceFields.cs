@@ -40,6 +40,7 @@ internal static class PersistenceFields
         Field(text, "erase_in_progress", erasure == ErasureStage.None ? 0 : 1);
         Field(text, "erase_waits_for", ServerFacts.NameOf(storage.Erasure == ErasureStage.None ? erasure : storage.Erasure));
         Field(text, "erase_last_time", storage.ErasureTime / 1000);
+        Field(text, "backup_last_time", gateway.View.State.Parts.BackupTime.Value / 1000);
         Storage(storage, text);
     }
 

@@ -43,7 +43,7 @@ internal static class DoctorCommand
         var options = configuration.Options;
         Print(configuration.Findings);
         if (options is not null)
-            Print(CheckCertificates(options.Tls, DateTimeOffset.UtcNow));
+            Print(CheckCertificates(options.Tls, DateTimeOffset.UtcNow).Concat(ProductionChecks.CheckSettings(options)));
 
         // An invalid configuration provides no server addresses.
         var cluster = configuration.IsInvalid ? new([], []) : await CollectAsync(servers, options).ConfigureAwait(false);
@@ -51,6 +51,7 @@ internal static class DoctorCommand
             [.. cluster.Servers.Where(static report => report.IsReady).Select(static report => report.Server)]).ConfigureAwait(false));
         var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
         Print(deployment is null ? CheckCluster(cluster) : CheckDeployment(deployment));
+        Print(deployment is null ? CheckProduction(cluster) : CheckShards(deployment, CheckProduction));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
         {
@@ -59,6 +60,9 @@ internal static class DoctorCommand
             _ => "Problems found: see above.",
         });
         return worst == Severity.Problem ? ExitCode.RuntimeFailure : ExitCode.Success;
+
+        IEnumerable<Finding> CheckProduction(ClusterReport store) =>
+            ProductionChecks.Run(store, options, static report => ServerProbe.Run(report.Server));
     }
 
     /// <summary>
@@ -74,8 +78,7 @@ internal static class DoctorCommand
         .Concat(MemberChecks.Run(cluster)).Concat(StorageChecks.Run(cluster))
         .Append(cluster.StandbyLeader).Append(cluster.Count == 0 ? null : Finding.Of(cluster.Condition)).OfType<Finding>();
 
-    public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => deployment.Shards
-        .SelectMany(static shard => CheckCluster(shard.Cluster).Select(found => found with { Message = $"{shard.Title}: {found.Message}" }))
+    public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => CheckShards(deployment, CheckCluster)
         .Concat(deployment.View is null
             ? [new(Severity.Warning, "The slots and moves were not checked", "That requires the permission for SHARD STATE (@admin).")]
             : deployment.Findings.DefaultIfEmpty(new(Severity.Good, "Every slot has an owner, and no move is stuck")))
@@ -102,7 +105,7 @@ internal static class DoctorCommand
             };
             if (report.UnreadableSnapshot is { } unreadable)
                 yield return unreadable;
-            if (report.ClockAhead - report.ClockLead is { } ahead && ahead.Duration() > ClockSkewMax)
+            if (report.ClockAhead - report.ClockLead is { } ahead && ahead.Duration() > ClockSkewMax + report.ClockError)
             {
                 yield return new(
                     Severity.Warning, $"{report.Server}: its clock differs from this machine's by {ahead.TotalSeconds:0.0} s",
@@ -140,6 +143,10 @@ internal static class DoctorCommand
             : Severity.Good
         where severity != Severity.Good || expiry.Kind != CertificateExpiry.OtherAuthority
         select new Finding(severity, expiry.Describe(now), severity == Severity.Good ? "" : expiry.Advice);
+
+    private static IEnumerable<Finding> CheckShards(DeploymentReport deployment, Func<ClusterReport, IEnumerable<Finding>> check) =>
+        deployment.Shards.SelectMany(
+            shard => check(shard.Cluster), static (shard, found) => found with { Message = $"{shard.Title}: {found.Message}" });
 
     /// <summary>Prefers the configured servers. They are only the first servers of a cluster, and may all have been replaced.</summary>
     private static async Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named, KeyValueStoreOptions? options)

@@ -3,19 +3,19 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
+using AkkaKv.Server.Hosting;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>Checks whether this machine's disk, memory, file limit and clock are suitable for a server.</summary>
+/// <summary>Checks whether this machine's disk, memory, cores, file limit and clock are suitable for a server.</summary>
 internal static partial class MachineChecks
 {
     private const int SyncSamples = 50;
     private const int ClockUnsynchronized = 0x40; // STA_UNSYNC of adjtimex.
     private const int TimexStatusIndex = 10; // The index of timex.status, in 4-byte units.
-    private const long FreeBytesMin = 400L * 1024 * 1024;
 
     /// <param name="directory">The data directory of an existing or future server.</param>
     /// <param name="options">The server's configuration; null to take the limits from <paramref name="reports"/>.</param>
@@ -27,7 +27,8 @@ internal static partial class MachineChecks
         return
         [
             CheckFsync(directory), CheckDiskSpace(directory),
-            CheckMemory(options is { MaxMemory: > 0 } ? options.MaxMemory : MaxReported("maxmemory")),
+            JudgeMemory(ProcessLimits.Current, options is { MaxMemory: > 0 } ? options.MaxMemory : MaxReported("maxmemory")),
+            JudgeCores(Environment.ProcessorCount),
             .. OperatingSystem.IsLinux()
                 ? (Finding[])[CheckFileLimit(options?.MaxClients ?? Math.Max(MaxReported("maxclients"), 100)), CheckClock()]
                 : [],
@@ -64,7 +65,8 @@ internal static partial class MachineChecks
         return median switch
         {
             < 0.02 => new(Severity.Warning, text, "That is too fast for a real disk: data written here may not survive a power failure."),
-            > 10 => new(Severity.Warning, text, "Every write waits for fsync. Use a local SSD that no other workload keeps busy."),
+            _ when median > SizingRules.SyncMax.TotalMilliseconds =>
+                new(Severity.Warning, text, "Every write waits for fsync. Use a local SSD that no other workload keeps busy."),
             _ => new(Severity.Good, text),
         };
     }
@@ -76,7 +78,7 @@ internal static partial class MachineChecks
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
-        return free < FreeBytesMin ? new(Severity.Problem, text, "Give a server four times the size of its data, plus 400 MB.")
+        return free < SizingRules.DiskBytesMin ? new(Severity.Problem, text, "Give a server four times the size of its data, plus 400 MB.")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")
@@ -85,6 +87,23 @@ internal static partial class MachineChecks
                 "The server's reserve provides it, unless a btrfs snapshot holds the files. Exclude the directory from snapshots.")
             : new(Severity.Good, text);
     }
+
+    /// <param name="dataLimit">The limit of the data in memory, in bytes; 0 if there is none.</param>
+    public static Finding JudgeMemory(ProcessLimits limits, long dataLimit)
+    {
+        var text = $"{TextFormat.Bytes(limits.MemoryBytes)} of memory, and "
+            + $"{(dataLimit == 0 ? "no limit" : TextFormat.Bytes(dataLimit))} for the data";
+        var advice = limits.MemoryBytes < SizingRules.MemoryBytesMin
+            ? $"Give a server at least {TextFormat.Bytes(SizingRules.MemoryBytesMin)}."
+            : dataLimit == 0 || dataLimit > limits.AdvisedDataBytes
+                ? $"Set max-memory to at most {limits.AdvisedDataBytes >> 20}MiB, or to half of that for large collections."
+                : null;
+        return advice is null ? new(Severity.Good, text) : new(Severity.Warning, text, $"{advice} {SizingRules.Reference}");
+    }
+
+    public static Finding JudgeCores(int cores) => cores >= SizingRules.CoresMin
+        ? new(Severity.Good, $"{cores} cores")
+        : new(Severity.Warning, $"{cores} core", $"Give a server at least {SizingRules.CoresMin} cores. {SizingRules.Reference}");
 
     /// <summary>On Linux, .NET's flush hides a failed fsync, which is how some file systems report that they are full.</summary>
     private static void Sync(FileStream stream)
@@ -118,15 +137,6 @@ internal static partial class MachineChecks
             : new(
                 Severity.Warning, "this machine's clock is not synchronized",
                 "Key expiry follows the majority's clocks. Enable NTP (chrony, systemd-timesyncd).");
-    }
-
-    private static Finding CheckMemory(long max)
-    {
-        var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        var text = $"{TextFormat.Bytes(total)} of memory, and {(max == 0 ? "no limit" : TextFormat.Bytes(max))} for the data";
-        return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most 60% of the memory, or the data may fill 80% of it.")
-            : max > total * 0.7 ? new(Severity.Warning, text, "The process needs half as much again as its data. Lower max-memory.")
-            : new(Severity.Good, text);
     }
 
     [LibraryImport("libc", EntryPoint = "adjtimex")]

@@ -65,6 +65,9 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>How far the server's cluster time is ahead of this machine's clock; null if the server does not report its time.</summary>
     public TimeSpan? ClockAhead { get; init; }
 
+    /// <summary>How wrong <see cref="ClockAhead"/> can be: half of the time that the reply took.</summary>
+    public TimeSpan ClockError { get; init; }
+
     /// <summary>How far its cluster time is ahead of the clocks of the majority.</summary>
     public TimeSpan ClockLead => TimeSpan.FromMilliseconds(Number("clock_lead_ms"));
 
@@ -153,11 +156,12 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             connection.EnsureConnected();
             var started = Stopwatch.GetTimestamp();
             var reply = connection.Execute("INFO", "everything");
-            var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(started) / 2);
+            var error = Stopwatch.GetElapsedTime(started) / 2;
+            var now = DateTimeOffset.UtcNow - error;
             if (reply.IsError)
                 return Failed(server, reply.Text) with { IsRefusing = true };
 
-            var report = Read(server, reply.Text);
+            var report = Read(server, reply.Text) with { ClockError = error };
             var microseconds = report.Number("server_time_usec");
             return microseconds == 0 ? report : report with { ClockAhead = DateTimeOffset.UnixEpoch.AddMicroseconds(microseconds) - now };
         }

@@ -59,7 +59,7 @@ public sealed class DoctorTests
         var findings = MachineChecks.Run(
             folder.Root, null, [ServerReport.Read(new("a", 1), "maxmemory:1048576\r\n")]).ToList();
 
-        Assert.Equal(OperatingSystem.IsLinux() ? 5 : 3, findings.Count);
+        Assert.Equal(OperatingSystem.IsLinux() ? 6 : 4, findings.Count);
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
         Assert.Contains("1.0 MiB for the data", findings[2].Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Root));

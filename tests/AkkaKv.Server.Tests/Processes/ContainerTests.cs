@@ -38,6 +38,9 @@ public sealed class ContainerTests : ProcessTestBase
         Assert.Contains("DOTNET_PROCESSOR_COUNT=2", server.Output, StringComparison.Ordinal);
         Assert.Contains($"warning {warning}", doctor.Output, StringComparison.Ordinal);
         Assert.Contains($"127.0.0.1:{ports[2]} serves reads and writes", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains("256 MiB for the data", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains("warning 1 core", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains("warning No backup", doctor.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter", server.Output + doctor.Output, StringComparison.Ordinal);
     }
 

@@ -37,6 +37,7 @@ public sealed class InitTests : ProcessTestBase
         var text = (await File.ReadAllTextAsync(cluster.ConfigFile)).Replace($"http-port = {second.Ports.Http}", "http-port = 0");
         var advice = await RunAsync(["doctor", "--config", Folder.Write("changed.conf", text), .. servers], exitCode: null);
         Assert.Matches("has no http-port for server 2.*akkakv member replace 2 2 ", advice);
+        Assert.Contains("accepts clients without a password", advice, StringComparison.Ordinal);
     }
 
     private static Task ServeUntilAsync(ServerUnderTest server, string command, string reply)

@@ -37,7 +37,10 @@ public sealed class SubcommandLoginTests : ProcessTestBase
 
         // The exit code of doctor also depends on the machine that runs the test.
         string[] doctor = ["doctor", "--config", cluster.ConfigFile, "--data", server.DataDirectory, .. named];
-        await RunAsync(doctor, exitCode: null, $"{address} serves reads and writes");
+        var findings = await RunAsync(doctor, exitCode: null, $"{address} serves reads and writes");
+        Assert.Contains("good    the last backup is from", findings, StringComparison.Ordinal);
+        Assert.Contains($"the farthest voter, {address}, takes", findings, StringComparison.Ordinal);
+        Assert.DoesNotContain("without a password", findings, StringComparison.Ordinal);
     }
 
     private static async Task ExpectAsync(int exitCode, string text, string[] arguments, string? passwordVariable = null)
