@@ -35,6 +35,7 @@ internal static class ChurnCommand
         if (isGate && stores.Count(static store => store.Name is ChurnReport.ThisBuildName or ChurnReport.OtherBuildName) < 2)
             throw new ArgumentException("--gate requires --against, and akkakv among --stores.");
 
+        var reports = new List<ChurnReport>();
         foreach (var workload in workloads)
         {
             // Twice its size fills a cache and warms up its eviction. The overwrites choose among all keys.
@@ -48,22 +49,18 @@ internal static class ChurnCommand
             }
 
             var report = new ChurnReport(workload, keys, results);
-            output.Show($"churn-{workload.Name}", report.Details());
+            reports.Add(report);
+            Console.WriteLine(report.Details());
+            output.Blocks[$"churn-{workload.Name}"] = report.Summary();
             if (isGate && report.ReplicationRatio is not <= ReplicationRatioMax)
             {
                 await Console.Error.WriteLineAsync(FormattableString.Invariant(
                     $"FAILED: {workload.Name} take {report.ReplicationRatio:F2} times the replication thread's CPU time."));
                 exitCode = 1;
             }
-
-            if (workload == ChurnWorkload.Sessions)
-            {
-                // The README compares the stores that fsync every write.
-                var fsynced = results.Where(static result => result.Store != Peer.Garnet.Name);
-                output.Blocks["churn-headline"] = new ChurnReport(workload, keys, fsynced).Headline();
-            }
         }
 
+        output.Blocks["churn-headline"] = ChurnReport.Headline(reports);
         output.Show("churn-method", $"Overwrites last {duration} s, and the cache is limited to {cacheMebibytes} MiB. "
             + Table.DescribeRuns(times));
         return exitCode;

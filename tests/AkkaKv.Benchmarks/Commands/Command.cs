@@ -7,6 +7,7 @@ using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Scale;
 using AkkaKv.Benchmarks.Search;
 using AkkaKv.Benchmarks.Shards;
+using AkkaKv.Benchmarks.Sizing;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Start;
 using AkkaKv.Benchmarks.Tiering;
@@ -27,6 +28,7 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("churn", ChurnCommand.Help, ChurnCommand.RunAsync),
         new("tiering", TieringCommand.Help, TieringCommand.RunAsync),
         new("endurance", EnduranceCommand.Help, EnduranceCommand.RunAsync),
+        new("sizing", SizingCommand.Help, SizingCommand.RunAsync),
         new("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
         new("json", JsonCommand.Help, JsonCommand.RunAsync),
         new("search", SearchCommand.Help, SearchCommand.RunAsync),

@@ -4,8 +4,8 @@ using AkkaKv.Benchmarks.Reports;
 namespace AkkaKv.Benchmarks.Refresh;
 
 /// <summary>
-/// The performance page with its charts, and the README. A generated block is the text between the lines <c>&lt;!-- name --&gt;</c> and
-/// <c>&lt;!-- /name --&gt;</c>.
+/// The performance page with its charts, and the other pages that show measurements. A generated block is the text between the lines
+/// <c>&lt;!-- name --&gt;</c> and <c>&lt;!-- /name --&gt;</c>.
 /// </summary>
 /// <param name="root">The directory of the README.</param>
 internal sealed partial class Documents(string root)
@@ -13,17 +13,19 @@ internal sealed partial class Documents(string root)
     /// <summary>The block that a refresh keeps, because its run takes too long. It names its own build and machine.</summary>
     public const string EnduranceBlock = "endurance";
 
+    private static readonly string[] OtherPages = ["README.md", "docs/sizing.md", "tests/AkkaKv.Benchmarks/README.md"];
+
     private readonly string _page = Path.Combine(root, "docs", "performance.md");
-    private readonly string _readme = Path.Combine(root, "README.md");
+    private readonly string[] _otherPages = Array.ConvertAll(OtherPages, page => Path.Combine(root, page));
     private readonly string _files = Path.Combine(root, "docs", Output.FilesDirectory);
 
     /// <summary>Checks that each block has a place, and that the page has no other block, which would keep old figures.</summary>
     /// <exception cref="ArgumentException">A document or a block is missing, or a block is unknown.</exception>
     public void Check(IReadOnlyCollection<string> blocks)
     {
-        var (inPage, inReadme) = (BlocksIn(_page), BlocksIn(_readme));
-        if (blocks.Except(inPage).Except(inReadme).ToList() is [_, ..] missing)
-            throw new ArgumentException($"Neither {_page} nor {_readme} has the markers of these blocks: {string.Join(", ", missing)}.");
+        var inPage = BlocksIn(_page);
+        if (blocks.Except(inPage).Except(_otherPages.SelectMany(BlocksIn)).ToList() is [_, ..] missing)
+            throw new ArgumentException($"No page in {root} has the markers of these blocks: {string.Join(", ", missing)}.");
         if (inPage.Except([.. blocks, EnduranceBlock]).ToList() is [_, ..] unknown)
             throw new ArgumentException($"No part fills these blocks of {_page}: {string.Join(", ", unknown)}. Remove them.");
     }
@@ -42,7 +44,7 @@ internal sealed partial class Documents(string root)
     public void Update(Output output)
     {
         var texts = output.Files.ToDictionary(file => Path.Combine(_files, file.Key), static file => file.Value);
-        foreach (var document in (string[])[_page, _readme])
+        foreach (var document in _otherPages.Prepend(_page))
         {
             texts[document] = Block().Replace(File.ReadAllText(document), block =>
                 block.Groups["name"].Value is var name && output.Blocks.TryGetValue(name, out var markdown)

@@ -16,7 +16,7 @@ internal static class RefreshCommand
           Requires redis-server, valkey-server, garnet-server, kvrocks, etcd, chrt and taskset on the PATH.
           If a part fails, no document changes.
           --resume takes the finished parts from the directory that a run has printed, and measures only the others.
-          --root names another directory with README.md and docs. --smoke runs each part at a tiny size, and requires --root.
+          --root names a copy of the checkout. --smoke runs each part at a tiny size, and requires --root.
         """;
 
     /// <summary>The block that names the versions and the machine.</summary>

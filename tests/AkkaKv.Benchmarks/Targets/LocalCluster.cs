@@ -26,7 +26,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
     /// <summary>The cached follower index. Finding it costs server CPU time, which would be charged to the next time slice.</summary>
     private int? _follower;
 
-    private LocalCluster(int basePort, string settings, int count, string? build, Dictionary<string, string> environment)
+    private LocalCluster(int basePort, string settings, int count, string? build, long? containerBytes)
     {
         _build = ServerBuild.In(build);
         Version = Machine.VersionOf(_build);
@@ -39,8 +39,8 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
         foreach (var server in _cluster.Servers)
         {
             server.Build = _build;
-            foreach (var (name, value) in environment)
-                server.Environment[name] = value;
+            if (containerBytes is { } bytes)
+                server.Launcher = PretendedContainer.Launcher(Root, bytes);
         }
     }
 
@@ -67,11 +67,11 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
     /// <param name="settings">Additional lines for the akkakv section of the configuration.</param>
     /// <param name="count">The number of servers.</param>
     /// <param name="build">The directory of another server build, or null for the build under test.</param>
-    /// <param name="environment">Additional environment variables for the servers.</param>
+    /// <param name="containerBytes">The limit of each server's <see cref="PretendedContainer"/>; null for none.</param>
     public static async Task<LocalCluster> StartAsync(
-        int basePort, string settings = "", int count = 3, string? build = null, Dictionary<string, string>? environment = null)
+        int basePort, string settings = "", int count = 3, string? build = null, long? containerBytes = null)
     {
-        var cluster = new LocalCluster(basePort, settings, count, build, environment ?? []);
+        var cluster = new LocalCluster(basePort, settings, count, build, containerBytes);
         try
         {
             await cluster._cluster.StartAllAsync().ConfigureAwait(false);

@@ -1,7 +1,5 @@
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Targets;
-using AkkaKv.Hosting;
-using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Benchmarks.Tiering;
 
@@ -32,15 +30,8 @@ internal sealed record TieringSetup(int DataMebibytes, int MemoryMebibytes, int 
             : throw new ArgumentException($"--data-mib must be at least --memory-mib, which is {memory}.");
     }
 
-    /// <summary>Starts servers with the heap and max-memory that they would derive in a container of this memory.</summary>
-    public Task<LocalCluster> StartAkkaKvAsync(int servers)
-    {
-        var limits = new ProcessLimits(ProcessLimits.HeapBytesIn(MemoryBytes), MemoryBytes, HasServerGc: true);
-        var defaults = limits.ApplyTo(new KeyValueStoreOptions { Servers = [] });
-        return LocalCluster.StartAsync(
-            Port, $"tiering = on, max-memory = {defaults.MaxMemory}", servers,
-            environment: new() { ["DOTNET_GCHeapHardLimit"] = $"{limits.HeapBytes:X}" });
-    }
+    public Task<LocalCluster> StartAkkaKvAsync(int servers) =>
+        LocalCluster.StartAsync(Port, "tiering = on", servers, containerBytes: MemoryBytes);
 
     public Task<RedisTarget> StartKvrocksAsync(string program) => KvrocksTarget.StartAsync(
         program, Port,

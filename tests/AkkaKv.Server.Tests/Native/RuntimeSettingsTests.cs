@@ -68,16 +68,8 @@ public sealed class RuntimeSettingsTests : NativeTestBase
     [SkippableFact]
     public async Task Heap_limit_of_a_container_is_raised()
     {
-        // A mount namespace shows the server another limit for its cgroup, of version 1 or 2.
         const long Container = 2048 * MiB;
-        const string Script = """
-            v1=/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup)/memory.stat
-            v2=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/memory.max
-            if [ -e "$v2" ]; then mount --bind "$0/max" "$v2"; else mount --bind "$0/stat" "$v1"; fi && exec "$@"
-            """;
-        Folder.Write("max", $"{Container}\n");
-        Folder.Write("stat", $"hierarchical_memory_limit {Container}\n");
-        string[] launcher = ["unshare", "--map-root-user", "--mount", "sh", "-c", Script, Folder.Root];
+        var launcher = PretendedContainer.Launcher(Folder.Root, Container);
         var (canMount, problem) = ChildProcess.TryRun(launcher[0], [.. launcher[1..], "true"]);
         Prerequisite.Require(canMount ? null : problem);
 
