@@ -60,7 +60,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: sudo apt-get update && sudo apt-get install --yes iproute2 nftables e2fsprogs faketime openssl strace
+      - run: sudo apt-get update && sudo apt-get install --yes iproute2 nftables e2fsprogs faketime openssl redis-tools strace
       # Docker, which the runner has, makes the firewall drop what a bridge forwards.
       - run: sudo iptables --policy FORWARD ACCEPT
       - run: dotnet build

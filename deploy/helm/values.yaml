@@ -66,7 +66,8 @@ tls:
 #   size: 10Gi
 #   className: ""    # empty for the default storage class
 
-# The resources of each server; see docs/sizing.md. Unless max-memory is set, it follows from the memory limit.
+# The resources of each server. For production, request two CPUs, and the memory that docs/sizing.md gives. Unless max-memory is set, it
+# follows from the memory limit.
 resources:
   requests:
     cpu: 500m

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Differential;
 
-/// <summary>The deliberate differences from Redis. Each has a row in docs/commands.md that gives its reason.</summary>
+/// <summary>The deliberate differences from Redis. Each has a row in docs/commands.md.</summary>
 internal static class KnownDifferences
 {
     private const string Syntax = "ERR syntax error";

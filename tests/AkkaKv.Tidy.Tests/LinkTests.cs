@@ -6,6 +6,7 @@ namespace AkkaKv.Tidy.Tests;
 public sealed partial class LinkTests
 {
     private const string Index = "docs/README.md";
+    private const string InternalsIndex = "docs/internals/README.md";
 
     [Fact]
     public void Every_link_leads_to_a_file_and_to_one_of_its_headings() => RuleAssert.NoViolations(
@@ -19,9 +20,10 @@ public sealed partial class LinkTests
     [Fact]
     public void Index_lists_every_page()
     {
-        var listed = LinksOf(Repository.Files.Single(static file => file.Path == Index)).Select(static link => link.Path).ToHashSet();
+        var listed = Repository.Files.Where(static file => file.Path is Index or InternalsIndex)
+            .SelectMany(LinksOf).Select(static link => link.Path).ToHashSet();
         RuleAssert.NoViolations(
-            $"{Index} does not link to these pages:",
+            $"Neither {Index} nor {InternalsIndex} links to these pages:",
             from file in Repository.WithExtension(".md")
             where file.Path.StartsWith("docs/", StringComparison.Ordinal) && file.Path is not (Index or "docs/operations.md")
             where !listed.Contains(Path.GetFullPath(file.Path, Repository.Root))

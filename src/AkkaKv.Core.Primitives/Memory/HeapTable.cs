@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Divides one server's heap into shares, and counts their use; docs/memory.md shows the table. The data's share is <c>max-memory</c>.
+/// Divides one server's heap into shares, and counts their use; see docs/internals/memory.md. The data's share is <c>max-memory</c>.
 /// The others divide the rest, and borrow what the data does not use, so their limits fall as the data grows. At any size of the data they
 /// add up to less than the heap. The remainder is for the runtime and for garbage. For any thread.
 /// </summary>

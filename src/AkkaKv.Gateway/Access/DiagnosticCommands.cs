@@ -3,7 +3,7 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway.Access;
 
-/// <summary>The commands that a server with outdated users still executes (rule R36). docs/security.md lists them.</summary>
+/// <summary>The commands that a server with outdated users still executes (rule R36). docs/security.md names them.</summary>
 internal static class DiagnosticCommands
 {
     public static readonly FrozenSet<string> Names =

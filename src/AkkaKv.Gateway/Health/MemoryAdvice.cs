@@ -12,7 +12,7 @@ internal static class MemoryAdvice
         MemoryBound.ConfigSet => "Raise the limit with CONFIG SET maxmemory, which has lowered it.",
         MemoryBound.MaxMemory => $"Raise max-memory on {where}.",
         MemoryBound.MaxData => $"Raise max-data on {where}, if the disks have the space.",
-        MemoryBound.Heap => $"The heap is the limit, so give {where} more memory. See docs/memory.md.",
+        MemoryBound.Heap => $"The heap is the limit, so give {where} more memory. See docs/sizing.md.",
         MemoryBound.OtherServer => "Raise the limit of the server that has the lowest, which `akkakv status` names while it runs.",
         _ => "Raise max-memory (with tiering, check max-data too).",
     }

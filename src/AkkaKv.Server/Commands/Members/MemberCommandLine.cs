@@ -8,7 +8,7 @@ internal static class MemberCommandLine
 {
     public static Command Create() => new(
         "member",
-        "Lists, adds, removes and replaces servers while clients keep working. Each change can be interrupted and run again. In a "
+        "Lists, adds, removes and replaces servers while the store serves. Each change can be interrupted and run again. In a "
         + "deployment, it acts on the shard of --servers.")
     {
         CreateList(), CreateAdd(), CreateRemove(), CreateReplace(),
