@@ -55,6 +55,7 @@ internal static class SizingCommand
             Row("Peak memory (MiB)", static result => result.PeakResidentBytes / Mebibyte),
             Row("Peak disk space (GiB)", static result => result.PeakDiskBytes / Mebibyte / 1024),
             Row("Requests per second", static result => result.Steady.PerSecond),
+            Row("Backup (s)", static result => result.Backup.TotalSeconds),
             Row("Rebuild of a server (s)", static result => result.Rebuild.TotalSeconds),
         ]);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Server.Commands;
@@ -8,7 +9,8 @@ namespace AkkaKv.Benchmarks.Sizing;
 /// <summary>What the most heavily used server of an example has needed.</summary>
 /// <param name="DataBytes">The size of all data, including cold values.</param>
 /// <param name="Steady">The load on all servers, before the backup.</param>
-internal sealed record SizingResult(long DataBytes, long PeakResidentBytes, long PeakDiskBytes, LoadResult Steady, TimeSpan Rebuild);
+internal sealed record SizingResult(
+    long DataBytes, long PeakResidentBytes, long PeakDiskBytes, LoadResult Steady, TimeSpan Backup, TimeSpan Rebuild);
 
 /// <summary>Runs an example on three servers: the load, and then reads and writes through a backup and the rebuild of a server.</summary>
 internal sealed class SizingTrial(LocalCluster cluster, SizingExample example, TimeSpan duration)
@@ -31,9 +33,8 @@ internal sealed class SizingTrial(LocalCluster cluster, SizingExample example, T
         options = options with { PutPercent = PutPercent, Distribution = example.IsTiered ? Distribution.Zipfian : Distribution.Uniform };
         var steady = await SendAsync(options);
 
-        var backup = Path.Combine(cluster.Root, "sizing.backup");
-        await SendDuringAsync(cluster.RunSubcommandAsync("backup", backup), options);
-        File.Delete(backup);
+        var backup = BackUpAsync();
+        await SendDuringAsync(backup, options);
 
         var follower = await cluster.FindFollowerAsync();
         cluster.Kill(follower);
@@ -46,7 +47,15 @@ internal sealed class SizingTrial(LocalCluster cluster, SizingExample example, T
         var dataBytes = client.Info("memory", example.IsTiered ? "tiering_data_bytes" : "used_memory");
         if (_peakResidentBytes > (long)example.MemoryMebibytes << 20 || _peakDiskBytes > SizingRules.DiskBytesFor(dataBytes))
             throw Failure($"{dataBytes:N0} bytes of data took {_peakResidentBytes:N0} of memory and {_peakDiskBytes:N0} of disk space.");
-        return new(dataBytes, _peakResidentBytes, _peakDiskBytes, steady, (await rebuild).CaughtUp);
+        return new(dataBytes, _peakResidentBytes, _peakDiskBytes, steady, await backup, (await rebuild).CaughtUp);
+    }
+
+    private async Task<TimeSpan> BackUpAsync()
+    {
+        var (file, clock) = (Path.Combine(cluster.Root, "sizing.backup"), Stopwatch.StartNew());
+        await cluster.RunSubcommandAsync("backup", file);
+        File.Delete(file);
+        return clock.Elapsed;
     }
 
     private async Task SendDuringAsync(Task work, LoadOptions options)
