@@ -78,7 +78,7 @@ internal static partial class MachineChecks
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
-        return free < SizingRules.DiskBytesMin ? new(Severity.Problem, text, "Give a server four times the size of its data, plus 400 MB.")
+        return free < SizingRules.DiskBytesMin ? new(Severity.Problem, text, $"Free or add disk space. {SizingRules.Reference}")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")

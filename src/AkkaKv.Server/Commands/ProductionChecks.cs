@@ -85,7 +85,7 @@ internal static class ProductionChecks
             Severity.Warning,
             $"{report.Server} has {TextFormat.Bytes(space)} of disk space, but needs {TextFormat.Bytes(needed)} for "
             + $"{(data == limit ? "its limit of " : "its ")}{TextFormat.Bytes(data)} of data",
-            $"Enlarge the disk{(data == limit ? ", or lower the limit" : "")}. {SizingRules.Reference}");
+            $"Remove other programs' files, {(data == limit ? "lower the limit, " : "")}or enlarge the disk. {SizingRules.Reference}");
     }
 
     /// <summary>A server that has accepted a client certificate may require one. Only its configuration can tell.</summary>

@@ -39,14 +39,15 @@ internal static class StorageChecks
                     "Trim or split the streams, lists and documents that are appended to, or give the server the memory to keep them.");
             }
 
-            var room = report.Number("disk_free_bytes") + report.Number("disk_reserve_bytes");
-            if (cluster.Members.Length > 1 && report.Fields.ContainsKey("disk_free_bytes") && room < copyBytes)
+            var (free, reserved) = (report.Number("disk_free_bytes"), report.Number("disk_reserve_bytes"));
+            if (cluster.Members.Length > 1 && report.Fields.ContainsKey("disk_free_bytes") && free + reserved < copyBytes)
             {
                 yield return new(
                     Severity.Warning,
-                    $"{report.Server}: its disk has {TextFormat.Bytes(room)} free or reserved, "
+                    $"{report.Server}: its disk has {TextFormat.Bytes(free)} free and {TextFormat.Bytes(reserved)} reserved, "
                     + $"but a snapshot from another server takes up to {TextFormat.Bytes(copyBytes)}",
-                    "Enlarge the disk. Otherwise, if the server falls far behind, it can catch up only with an empty data directory.");
+                    "Remove other programs' files, or enlarge the disk. Otherwise, if the server falls far behind, it can catch up only "
+                    + "with an empty data directory.");
             }
         }
     }

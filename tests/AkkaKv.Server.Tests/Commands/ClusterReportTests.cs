@@ -115,7 +115,7 @@ public sealed class ClusterReportTests
     }
 
     [Theory]
-    [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:399", "a snapshot from another server takes up to 900")]
+    [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:399", "500 B free and 399 B reserved, but a snapshot from another server")]
     [InlineData("disk_free_bytes:500\ndisk_reserve_bytes:400", null)]
     [InlineData("disk_reserve_bytes:0", null)]
     [InlineData("tiering_damaged_values:2", "damaged cold values")]
