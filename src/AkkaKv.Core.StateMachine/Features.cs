@@ -95,6 +95,7 @@ internal sealed record Features
         HasStrictFilters = true,
         ReadsCompactHashes = true,
         DumpsShortBackLengths = true,
+        KeepsScriptsWhole = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -277,6 +278,9 @@ internal sealed record Features
 
     /// <summary>DUMP writes streams as Redis 8.8 does: see <see cref="Operations.Rdb.PackedElements.HasTwoBackLengths"/>.</summary>
     public bool DumpsShortBackLengths { get; private init; }
+
+    /// <summary>A <see cref="Operations.Shortage"/> never ends a script between two writes (rule R24).</summary>
+    public bool KeepsScriptsWhole { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -50,7 +50,7 @@ internal ref struct Execution
         (Budget.WorkEnd, Caller) = (context.WorkLeft, context.Caller);
         Budget.ScriptBytes = context.HeldBytes;
         _scriptSeed = context.Random.NextBelow(long.MaxValue);
-        Enter(new OperationFrame(operation, arguments, context.ValueLimit.Encoded, context.Database));
+        Enter(new OperationFrame(operation, arguments, context.ValueBytesMax, context.Database));
     }
 
     private Execution(ApplyContext? log, ReadContext read, ReplyWriter reply)

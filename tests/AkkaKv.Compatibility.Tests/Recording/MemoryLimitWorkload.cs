@@ -42,8 +42,10 @@ internal static class MemoryLimitWorkload
         Expect(
             client, "OOM command not allowed",
             ["BF.RESERVE", "limit:filter", "0.01", "90000000"], ["SET", "limit:refused", "1"], ["EXPIRE", "limit:0", "100000"],
-            ["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "limit:refused"], ["DEL", "limit:filter"],
-            ["SET", "limit:accepted", "1"]);
+            ["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "limit:refused"],
+            ["EVAL", "redis.call('HDEL', KEYS[1], 'b') return redis.call('APPEND', KEYS[2], 2)", "2", "limit:0", "limit:moved"],
+            ["EVAL", "#!lua flags=allow-oom\nreturn redis.call('SET', KEYS[1], 1)", "1", "limit:allowed"],
+            ["DEL", "limit:filter"], ["SET", "limit:accepted", "1"]);
     }
 
     /// <summary>Only one command can pass the limit, so it is the one that nearly reaches the hard limit.</summary>

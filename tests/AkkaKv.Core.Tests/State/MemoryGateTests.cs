@@ -44,6 +44,8 @@ public sealed class MemoryGateTests
     [InlineData("LUA|return redis.call('set', 'new', 1)", Refused, Waits, Refused, Waits)]
     [InlineData("LUA|return redis.call('del', 'hash')", "1", Waits, "1", Waits)]
     [InlineData("LUA|return redis.call('hgetex', 'hash', 'ex', 9, 'fields', 1, 'a')", "[1]", Waits, Hard, Waits)]
+    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('append', 'new', ('x'):rep(9999))", "9999", Waits, Hard, Waits)]
+    [InlineData("LUA|#!lua flags=allow-oom\nreturn redis.call('append', 'new', ('x'):rep(9999))", "9999", Waits, Hard, Waits)]
     [InlineData("HGETEX hash EX 9 FIELDS 1 a", "[1]", "[1]", Hard, Waits)]
     [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a", "[[1]]", "[[1]]", Hard, Waits)]
     [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a|DEL filler", "[[1], 1]", "[[1], 1]", "[[1], 1]", "[[1], 1]")]

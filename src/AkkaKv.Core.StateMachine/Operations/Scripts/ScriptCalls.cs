@@ -34,11 +34,13 @@ internal sealed class ScriptCalls
     /// <summary>The index of the declared key that was used last.</summary>
     private int _nextKey;
 
-    public ScriptCalls() => Slots = new ScriptSlots(Context);
+    public ScriptCalls() => (Slots, Shortage) = (new ScriptSlots(Context), new ScriptShortage(Context));
 
     public ScriptContext Context { get; } = new();
 
     public ScriptSlots Slots { get; }
+
+    public ScriptShortage Shortage { get; }
 
     /// <summary>The <see cref="CommandBudget.HeldBytes"/> of the script's own command.</summary>
     public long HeldBytes { get; set; }
@@ -67,9 +69,11 @@ internal sealed class ScriptCalls
 
     /// <summary>Resets the state for the next script.</summary>
     /// <param name="onlyReads">True if the script must not write.</param>
-    public void Begin(bool onlyReads)
+    /// <param name="flags">The <see cref="FunctionFlags"/> of a script that may write.</param>
+    public void Begin(bool onlyReads, int flags = 0)
     {
         _onlyReads = onlyReads;
+        Shortage.Begin(flags);
         _nextKey = -1;
         IsResp3 = false;
         ReleaseBuffers();
@@ -106,6 +110,7 @@ internal sealed class ScriptCalls
                 call.Stop();
             }
 
+            if (operation.Is(CommandFlags.Write)) Shortage.OnWrite();
             if (operation.Is(CommandFlags.ReadOnly)) Context.Observer?.OnRead(operation, arguments);
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
             Context.HeldBytes = HeldBytes + length;
@@ -182,8 +187,7 @@ internal sealed class ScriptCalls
         if (Slots.Check(command, arguments) is { } foreign) return foreign;
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
 
-        if (Context.ValueLimit.Shortage is { } shortage && shortage.Refuses(operation)) return shortage.ScriptError;
-        if (Context.Apply is { IsFull: true } && Shortage.Memory.Refuses(operation)) return Shortage.Memory.ScriptError;
+        if (Shortage.Check(operation) is { } refusal) return refusal;
         var valueBytesMax = Context.ValueLimit.Bytes ?? Limits.ValueBytesMax;
         var error = operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
 

@@ -43,6 +43,9 @@ internal sealed class ScriptContext
 
     public LoggedValueLimit ValueLimit { get; private set; }
 
+    /// <summary>The size to which a call may grow a value. During a shortage, the log does not have the origin's setting.</summary>
+    public int ValueBytesMax => ValueLimit.Bytes ?? (Features.KeepsScriptsWhole ? Features.ValueBytesMax : ValueLimit.Encoded);
+
     /// <summary>See <see cref="Execution.MayWriteAnyKey"/>.</summary>
     public bool MayWriteAnyKey { get; private set; }
 

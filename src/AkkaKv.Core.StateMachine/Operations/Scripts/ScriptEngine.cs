@@ -56,7 +56,7 @@ internal sealed class ScriptEngine
         _machine.Globals[KeysName] = KeysOf(x.Arguments);
         _machine.Globals[ArgumentsName] = ArgumentsOf(x.Arguments);
         _calls.Context.Begin(x);
-        _calls.Begin(onlyReads);
+        _calls.Begin(onlyReads, script.Shebang.Flags ?? 0);
         Limit(x);
         if (_calls.Slots.Begin(script.Shebang.Flags) is { } refusal) Refuse(ref x, scope, refusal);
         else Complete(ref x, scope, _machine.Run(script.Lua!), script);
@@ -92,7 +92,7 @@ internal sealed class ScriptEngine
             return;
         }
 
-        _calls.Begin(function.OnlyReads);
+        _calls.Begin(function.OnlyReads, function.Flags);
         Complete(ref x, scope, _machine.Run(function.Callback, keys, arguments), library, name);
     }
 
@@ -168,8 +168,17 @@ internal sealed class ScriptEngine
             end = _machine.Run(WriteResult, outcome.Value);
         }
 
+        var lacksDiskSpace = _calls.Shortage.RollsBackErrors
+            && (end.Status == LuaStatus.Failed || (end.IsReturned && x.Reply.From(scope.ReplyStart).Span is [(byte)'-', ..]));
         x.Budget.ChargeBytes(end.Steps * WorkPerStep);
         Release(x, end);
+        if (lacksDiskSpace)
+        {
+            scope.End(ref x, rollsBack: true);
+            x.Reply.Error(Shortage.Disk.ScriptError);
+            return;
+        }
+
         if (end.Status == LuaStatus.Stopped)
         {
             scope.End(ref x, rollsBack: true);

@@ -54,10 +54,12 @@ internal readonly record struct Shebang(int Length, bool? OnlyReads, string? Lib
     }
 }
 
-/// <summary>The flags of scripts and functions. <c>allow-oom</c> and <c>allow-stale</c> have no effect here.</summary>
+/// <summary>The flags of scripts and functions. <c>allow-stale</c> has no effect here.</summary>
 internal static class FunctionFlags
 {
     public const string NoWrites = "no-writes";
+
+    public const int AllowOomBit = 1 << 1;
 
     public const int NoClusterBit = 1 << 3;
 
