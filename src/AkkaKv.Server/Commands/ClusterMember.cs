@@ -25,4 +25,8 @@ internal sealed record ClusterMember(int Id, ServerAddress? Address)
 /// <summary>The leader's view of a member, which every server that follows the leader repeats in INFO.</summary>
 /// <param name="IsReachable">The member has answered a heartbeat within the last lease period.</param>
 /// <param name="MatchIndex">The last log index that the member is known to have.</param>
-internal sealed record PeerView(bool IsReachable, long MatchIndex, bool IsDiverged, bool IsDiskStalled);
+internal sealed record PeerView(bool IsReachable, long MatchIndex, bool IsDiverged, bool IsDiskStalled)
+{
+    /// <summary>The smoothed time in which the member has acknowledged the last writes; zero if there were none.</summary>
+    public TimeSpan AckTime { get; init; }
+}

@@ -35,6 +35,25 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         Severity.Warning, "The leader is a standby: it does not run on the cluster singleton's server",
         "This is normal for some seconds after a failover. It lasts while a server is sick or down.");
 
+    /// <summary>A remark if no majority is as fast as the rules for sizing demand, which makes no server sick; else null.</summary>
+    public Finding? SlowMajority
+    {
+        get
+        {
+            var witness = Servers.FirstOrDefault(static server => server.IsReady);
+            var voters = Members.Where(static member => member.Role == RosterRole.Voter).ToList();
+            var times = voters.Select(voter => (voter.Id, Peer: witness?.PeerOf(voter.Id)))
+                .Where(static voter => voter.Peer is { IsReachable: true })
+                .Select(static voter => (voter.Id, voter.Peer!.AckTime)).ToList();
+            var time = times.Select(static voter => voter.AckTime).Order().Skip(voters.Count / 2).FirstOrDefault();
+            return time <= SizingRules.SyncMax + SizingRules.RoundTripMax ? null : new(
+                Severity.Warning,
+                $"The last writes have waited {SizingRules.Format(time)} for a majority: "
+                + string.Join(", ", times.Select(static voter => $"{SizingRules.Format(voter.AckTime)} for server {voter.Id}")),
+                "Check the disks and the distance of the slow servers. See \"High latency\" in docs/troubleshoot.md.");
+        }
+    }
+
     public int Count => Servers.Length + Unreached.Length;
 
     public int ServingCount => Servers.Count(static server => server is { IsReady: true, State: not ServerState.Blocked })

@@ -52,7 +52,7 @@ internal static class DoctorCommand
         var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
         Print(deployment is null ? CheckCluster(cluster) : CheckDeployment(deployment));
         Print(deployment is null ? CheckProduction(cluster) : CheckShards(deployment, CheckProduction));
-        Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
+        Print(MachineChecks.Run(data ?? ".", options, isServing: cluster.Servers.Any(static report => report.IsReady)));
         output.WriteLine(worst switch
         {
             Severity.Good => "No problems found.",
@@ -76,7 +76,8 @@ internal static class DoctorCommand
             .Where(static sick => !sick.Is(PeerCondition.Unreachable) && !sick.Member.IsInTransition)
             .Where(sick => !cluster.Servers.Any(report => report.Id == sick.Member.Id)).Select(static sick => sick.Finding))
         .Concat(MemberChecks.Run(cluster)).Concat(StorageChecks.Run(cluster))
-        .Append(cluster.StandbyLeader).Append(cluster.Count == 0 ? null : Finding.Of(cluster.Condition)).OfType<Finding>();
+        .Append(cluster.SlowMajority).Append(cluster.StandbyLeader)
+        .Append(cluster.Count == 0 ? null : Finding.Of(cluster.Condition)).OfType<Finding>();
 
     public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => CheckShards(deployment, CheckCluster)
         .Concat(deployment.View is null
@@ -92,6 +93,8 @@ internal static class DoctorCommand
             var diagnosis = sick?.FirstOrDefault(server => server.Member.Id == report.Id)?.Finding;
             yield return report switch
             {
+                { Problem: { } problem, IsRefusing: true } => new(
+                    Severity.Problem, $"{report.Server} is unreachable: {problem}", "Check the login (--user, AKKAKV_AUTH) and TLS."),
                 { Problem: { } problem } => new(
                     Severity.Problem, $"{report.Server} is unreachable: {problem}", "Start it, or check its log and the network."),
                 { IsDiverged: true } => new(Severity.Problem, $"{report.Server}: its data differs from the majority's", DivergedAdvice),

@@ -1,16 +1,19 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Numerics;
 using System.Runtime.InteropServices;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
-using AkkaKv.Server.Hosting;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>Checks whether this machine's disk, memory, cores, file limit and clock are suitable for a server.</summary>
+/// <summary>
+/// Checks whether this machine's disk, cores and clock are suitable for a server. The limits of this process count only if no server
+/// answers, because a service has limits of its own.
+/// </summary>
 internal static partial class MachineChecks
 {
     private const int SyncSamples = 50;
@@ -18,21 +21,21 @@ internal static partial class MachineChecks
     private const int TimexStatusIndex = 10; // The index of timex.status, in 4-byte units.
 
     /// <param name="directory">The data directory of an existing or future server.</param>
-    /// <param name="options">The server's configuration; null to take the limits from <paramref name="reports"/>.</param>
-    /// <param name="reports">The INFO reports of the running servers.</param>
-    public static IEnumerable<Finding> Run(string directory, KeyValueStoreOptions? options, IReadOnlyList<ServerReport> reports)
+    /// <param name="options">The server's configuration; null if it is unknown.</param>
+    /// <param name="isServing">Whether a server has reported its own limits.</param>
+    public static IEnumerable<Finding> Run(string directory, KeyValueStoreOptions? options, bool isServing)
     {
-        long MaxReported(string name) => reports.Select(report => report.Number(name)).DefaultIfEmpty().Max();
-
-        return
-        [
-            CheckFsync(directory), CheckDiskSpace(directory),
-            JudgeMemory(ProcessLimits.Current, options is { MaxMemory: > 0 } ? options.MaxMemory : MaxReported("maxmemory")),
-            JudgeCores(Environment.ProcessorCount),
-            .. OperatingSystem.IsLinux()
-                ? (Finding[])[CheckFileLimit(options?.MaxClients ?? Math.Max(MaxReported("maxclients"), 100)), CheckClock()]
-                : [],
-        ];
+        yield return CheckFsync(directory);
+        if (Directory.Exists(directory))
+            yield return CheckDiskSpace(directory);
+        yield return JudgeCores(CountCores());
+        if (!isServing)
+            yield return SizingRules.JudgeMemory("this machine", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options?.MaxMemory ?? 0);
+        if (!OperatingSystem.IsLinux())
+            yield break;
+        if (!isServing)
+            yield return CheckFileLimit(options?.MaxClients ?? 100);
+        yield return CheckClock();
     }
 
     /// <summary>Measures fsync latency, which every write waits for.</summary>
@@ -75,10 +78,12 @@ internal static partial class MachineChecks
     /// ZFS reports success for preallocation but reserves nothing, so the file <c>reserve</c> cannot free a full disk. On btrfs it can,
     /// unless a snapshot of the subvolume shares its blocks.
     /// </summary>
-    public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
+    /// <param name="hasStore">True if a server has already taken the space for its log and its reserve.</param>
+    public static Finding JudgeDiskSpace(string directory, long free, string fileSystem, bool hasStore = false)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
-        return free < SizingRules.DiskBytesMin ? new(Severity.Problem, text, $"Free or add disk space. {SizingRules.Reference}")
+        return free < SizingRules.DiskBytesMin && !hasStore
+            ? new(Severity.Problem, text, $"Free or add disk space. {SizingRules.Reference}")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")
@@ -88,22 +93,19 @@ internal static partial class MachineChecks
             : new(Severity.Good, text);
     }
 
-    /// <param name="dataLimit">The limit of the data in memory, in bytes; 0 if there is none.</param>
-    public static Finding JudgeMemory(ProcessLimits limits, long dataLimit)
-    {
-        var text = $"{TextFormat.Bytes(limits.MemoryBytes)} of memory, and "
-            + $"{(dataLimit == 0 ? "no limit" : TextFormat.Bytes(dataLimit))} for the data";
-        var advice = limits.MemoryBytes < SizingRules.MemoryBytesMin
-            ? $"Give a server at least {TextFormat.Bytes(SizingRules.MemoryBytesMin)}."
-            : dataLimit == 0 || dataLimit > limits.AdvisedDataBytes
-                ? $"Set max-memory to at most {limits.AdvisedDataBytes >> 20}MiB, or to half of that for large collections."
-                : null;
-        return advice is null ? new(Severity.Good, text) : new(Severity.Warning, text, $"{advice} {SizingRules.Reference}");
-    }
-
     public static Finding JudgeCores(int cores) => cores >= SizingRules.CoresMin
         ? new(Severity.Good, $"{cores} cores")
         : new(Severity.Warning, $"{cores} core", $"Give a server at least {SizingRules.CoresMin} cores. {SizingRules.Reference}");
+
+    /// <summary><c>DOTNET_PROCESSOR_COUNT</c> can claim more cores than the process may use.</summary>
+    private static int CountCores()
+    {
+        if (!OperatingSystem.IsLinux() || Environment.ProcessorCount > 64)
+            return Environment.ProcessorCount;
+        using var process = Process.GetCurrentProcess();
+        var allowed = BitOperations.PopCount((ulong)process.ProcessorAffinity);
+        return allowed == 0 ? Environment.ProcessorCount : Math.Min(allowed, Environment.ProcessorCount);
+    }
 
     /// <summary>On Linux, .NET's flush hides a failed fsync, which is how some file systems report that they are full.</summary>
     private static void Sync(FileStream stream)
@@ -117,7 +119,8 @@ internal static partial class MachineChecks
     private static Finding CheckDiskSpace(string directory)
     {
         var drive = new DriveInfo(Path.GetFullPath(directory));
-        return JudgeDiskSpace(directory, drive.AvailableFreeSpace, drive.DriveFormat);
+        var hasStore = File.Exists(Path.Combine(directory, FileNames.Identity));
+        return JudgeDiskSpace(directory, drive.AvailableFreeSpace, drive.DriveFormat, hasStore);
     }
 
     private static Finding CheckFileLimit(long clients)

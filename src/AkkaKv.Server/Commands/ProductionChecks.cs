@@ -10,6 +10,9 @@ namespace AkkaKv.Server.Commands;
 /// </summary>
 internal static class ProductionChecks
 {
+    /// <summary>INFO leaves out the retained log and the files that are being written, which take up to a third of a small disk.</summary>
+    private const double ReportedShareMin = 2.0 / 3;
+
     /// <summary>A daily backup, with some slack. The alert AkkaKvBackupOld has the same limit.</summary>
     private static readonly TimeSpan BackupAgeMax = TimeSpan.FromHours(26);
 
@@ -18,8 +21,8 @@ internal static class ProductionChecks
         if (options is { Bootstrap: true, Join.IsEmpty: true })
         {
             yield return new(
-                Severity.Warning, "bootstrap is on, so servers that have lost their data can create an empty store by themselves",
-                "In production, set bootstrap = off.");
+                Severity.Warning, "With this configuration, servers that have lost their data can create an empty store by themselves",
+                "In production, set bootstrap = off in it.");
         }
 
         if (options.InsecureCluster)
@@ -27,6 +30,13 @@ internal static class ProductionChecks
             yield return new(
                 Severity.Warning, "insecure-cluster is on, so whoever reaches the ports between the servers can read and change all data",
                 "Close these ports to other machines, or give the servers certificates. See docs/security.md.");
+        }
+
+        if (!options.Tls.Clients)
+        {
+            yield return new(
+                Severity.Warning, "Clients connect without TLS, so their passwords and data are readable on the network",
+                "Unless that network is private, set tls.clients = on. See docs/security.md.");
         }
     }
 
@@ -42,7 +52,8 @@ internal static class ProductionChecks
         var probes = voters.Select(probe).OfType<ServerProbe>().ToList();
         Finding?[] findings =
         [
-            CheckVoters(cluster), CheckDistance(probes), .. serving.Select(CheckDisk), CheckLogin(probes, options), CheckBackup(serving[0]),
+            CheckVoters(cluster), CheckDistance(probes), .. serving.Select(CheckMemory), .. serving.Select(CheckDisk),
+            .. serving.Select(report => CheckClients(report, options)), CheckLogin(probes, options), CheckBackup(serving[0]),
         ];
         return findings.OfType<Finding>();
     }
@@ -72,6 +83,18 @@ internal static class ProductionChecks
             $"If this is a server's machine, writes take up to twice that time. Keep the voters in one region. {SizingRules.Reference}");
     }
 
+    private static Finding? CheckMemory(ServerReport report) => report.Number("total_system_memory") is > 0 and var bytes
+        ? SizingRules.JudgeMemory($"{report.Server}", bytes, report.Number("maxmemory"))
+        : null;
+
+    /// <summary>A server lowers <c>max-clients</c> to what its open file limit allows.</summary>
+    private static Finding? CheckClients(ServerReport report, KeyValueStoreOptions? options) =>
+        report.Number("maxclients") is > 0 and var clients && clients < options?.MaxClients
+            ? new(
+                Severity.Warning, $"{report.Server} accepts {clients} clients, but max-clients is {options.MaxClients}",
+                "Raise its open file limit (LimitNOFILE, ulimit -n), or lower max-clients.")
+            : null;
+
     /// <summary>The disk must hold what the data may grow to. Older releases do not report their free space.</summary>
     private static Finding? CheckDisk(ServerReport report)
     {
@@ -79,11 +102,11 @@ internal static class ProductionChecks
             return null;
         var limit = report.Number(report.Text("tiering_active") == "1" ? "tiering_max_data" : "maxmemory");
         var data = Math.Max(limit, report.DataBytes);
-        var needed = SizingRules.DiskBytesFor(data);
         var space = report.Number("disk_free_bytes") + report.Number("disk_reserve_bytes") + report.Number("aof_current_size");
-        return space >= needed ? null : new(
+        var needed = SizingRules.DiskBytesFor(data);
+        return space >= needed * ReportedShareMin ? null : new(
             Severity.Warning,
-            $"{report.Server} has {TextFormat.Bytes(space)} of disk space, but needs {TextFormat.Bytes(needed)} for "
+            $"{report.Server} has about {TextFormat.Bytes(space)} of disk space, but needs {TextFormat.Bytes(needed)} for "
             + $"{(data == limit ? "its limit of " : "its ")}{TextFormat.Bytes(data)} of data",
             $"Remove other programs' files, {(data == limit ? "lower the limit, " : "")}or enlarge the disk. {SizingRules.Reference}");
     }

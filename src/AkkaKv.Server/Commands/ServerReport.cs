@@ -138,10 +138,15 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         if (!Fields.TryGetValue($"peer{id}", out var peer))
             return null;
         var parts = peer.Split(',');
-        var match = parts.FirstOrDefault(static part => part.StartsWith("match=", StringComparison.Ordinal), "");
         var isDiverged = Text("diverged_peers").Split(',').Contains($"{id}");
         var isDiskStalled = parts.Contains($"condition={PeerCondition.DiskStalled.ToName()}");
-        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]), isDiverged, isDiskStalled);
+        return new PeerView(parts.Contains("reachable=1"), NumberAfter("match="), isDiverged, isDiskStalled)
+        {
+            AckTime = TimeSpan.FromMicroseconds(NumberAfter("ack_usec=")),
+        };
+
+        long NumberAfter(string name) =>
+            Parse(parts.FirstOrDefault(part => part.StartsWith(name, StringComparison.Ordinal), "").Split('=')[^1]);
     }
 
     /// <summary>Parses a reply to INFO.</summary>

@@ -51,7 +51,7 @@ internal static class StatusCommand
             .Concat(cluster.Servers.Select(static report => report.LongApplyWait).OfType<string>().Select(static wait => $"{wait}\n"))
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
-            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader)
+            .Concat(cluster.Sick.Select(static sick => sick.Finding).Prepend(cluster.SlowMajority).Append(cluster.StandbyLeader)
                 .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).Concat(StorageChecks.Run(cluster))
                 .Append(Finding.Of(condition)).OfType<Finding>().Select(Format));
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";

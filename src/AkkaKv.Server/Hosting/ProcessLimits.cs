@@ -22,15 +22,6 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
 
     public static ProcessLimits Current { get; } = Measure();
 
-    /// <summary>The memory of the machine, as the runtime reports it. It counts only if there is no limit.</summary>
-    public long MachineBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
-    /// <summary>The memory that the operator has given the server.</summary>
-    public long MemoryBytes => ContainerBytes > 0 ? ContainerBytes : HeapBytes > 0 ? HeapBytes : MachineBytes;
-
-    /// <summary>The highest <c>max-memory</c> that suits the memory. A machine without a limit counts as a container of its size.</summary>
-    public long AdvisedDataBytes => HeapBytes > 0 ? DataBytes : InContainer(MachineBytes).DataBytes;
-
     /// <summary>
     /// The default of <c>max-memory</c>: 60% of a container, or two thirds of a heap that the operator has limited. Without it, a store
     /// would refuse writes only at its hard limit, and a cache would never evict.
@@ -49,8 +40,6 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
     /// </summary>
     public static long HeapBytesIn(long containerBytes) =>
         Math.Max(containerBytes * 3 / 4, containerBytes - ProcessBytes - (containerBytes / 32));
-
-    public static ProcessLimits InContainer(long bytes) => new(HeapBytesIn(bytes), bytes, HasServerGc: true);
 
     /// <summary>Returns the options with memory limits that suit the heap, unless they set them or explicitly set none.</summary>
     public KeyValueStoreOptions ApplyTo(KeyValueStoreOptions options) => options with

@@ -39,7 +39,7 @@ public sealed class IncidentTests
         void Fill()
         {
             using var client = Operator.LogIn(cluster[1]);
-            while (!client.Do("SET", $"report:{reports}", report).StartsWith("-OOM", StringComparison.Ordinal))
+            while (!client.Do("SET", $"report:{reports} o'neil {{k}}0", report).StartsWith("-OOM", StringComparison.Ordinal))
                 Assert.InRange(++reports, 0, 1000);
         }
 

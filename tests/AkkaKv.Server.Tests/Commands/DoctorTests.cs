@@ -51,17 +51,33 @@ public sealed class DoctorTests
     public void Doctor_warns_where_the_reserve_may_hold_no_space(string fileSystem, string severity) =>
         Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 1L << 40, fileSystem)}", StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(false, "problem")]
+    [InlineData(true, "good")]
+    public void Only_a_new_server_needs_free_space_for_its_log_and_reserve(bool hasStore, string severity) =>
+        Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 300_000_000, "ext4", hasStore)}", StringComparison.Ordinal);
+
     [Fact]
     public void Machine_checks_give_advice_and_leave_no_files()
     {
         using var folder = new TemporaryFolder();
 
-        var findings = MachineChecks.Run(
-            folder.Root, null, [ServerReport.Read(new("a", 1), "maxmemory:1048576\r\n")]).ToList();
+        var findings = MachineChecks.Run(folder.Root, new() { Servers = [], MaxMemory = 1 << 20 }, isServing: false).ToList();
 
         Assert.Equal(OperatingSystem.IsLinux() ? 6 : 4, findings.Count);
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
-        Assert.Contains("1.0 MiB for the data", findings[2].Message, StringComparison.Ordinal);
+        Assert.Contains("1.0 MiB for the data", findings[3].Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Root));
+    }
+
+    [Fact]
+    public void Missing_directory_is_one_problem_among_the_other_checks()
+    {
+        using var folder = new TemporaryFolder();
+
+        var findings = MachineChecks.Run(folder.At("absent"), null, isServing: true).ToList();
+
+        Assert.StartsWith("Cannot write", Assert.Single(findings, static found => found.Severity == Severity.Problem).Message);
+        Assert.Contains(findings, static found => found.Message.Contains(" core", StringComparison.Ordinal));
     }
 }

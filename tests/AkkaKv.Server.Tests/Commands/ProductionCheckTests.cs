@@ -17,6 +17,7 @@ public sealed class ProductionCheckTests
         server_time_usec:{Now * 1_000_000}
         backup_last_time:{Now - (25 * 3600)}
         maxmemory:{1024 * MiB}
+        total_system_memory:{2048 * MiB}
         used_memory:{100 * MiB}
         disk_free_bytes:{4000 * MiB}
         disk_reserve_bytes:{400 * MiB}
@@ -25,13 +26,15 @@ public sealed class ProductionCheckTests
 
     [Theory]
     [InlineData("", null)]
-    [InlineData("disk_free_bytes:1000000000", "has 1.4 GiB of disk space, but needs 4.4 GiB for its limit of 1.0 GiB of data")]
-    [InlineData("maxmemory:0\nused_memory:2147483648", "needs 8.4 GiB for its 2.0 GiB of data")]
+    [InlineData("disk_free_bytes:1000000000", "has about 1.4 GiB of disk space, but needs 4.4 GiB for its limit of 1.0 GiB of data")]
+    [InlineData("used_memory:2147483648", "needs 8.4 GiB for its 2.0 GiB of data")]
     [InlineData("tiering_active:1\ntiering_max_data:10737418240", "needs 40 GiB for its limit of 10 GiB of data")]
     [InlineData("tiering_active:1\ntiering_data_bytes:5368709120", "needs 20 GiB for its 5.0 GiB of data")]
+    [InlineData("disk_free_bytes:2700000000", null)]
+    [InlineData("maxmemory:0", "can use 2.0 GiB of memory, and has no limit for the data")]
     [InlineData("backup_last_time:0", "No backup has been recorded")]
     [InlineData("backup_last_time:1799900000", "the last backup is from 2027-01-14 04:13 UTC")]
-    public void Disks_and_backups_are_judged_by_INFO(string fields, string? warning) =>
+    public void Memory_disks_and_backups_are_judged_by_INFO(string fields, string? warning) =>
         AssertWarns(warning, Check(ClusterOn(["a", "b", "c"], $"{Sound}\n{fields}")));
 
     [Fact]
@@ -72,32 +75,57 @@ public sealed class ProductionCheckTests
     }
 
     [Theory]
-    [InlineData(false, false, null)]
-    [InlineData(true, false, "bootstrap is on")]
-    [InlineData(false, true, "insecure-cluster is on")]
-    public void Settings_for_development_are_reported(bool bootstraps, bool isInsecure, string? warning) =>
-        AssertWarns(warning, ProductionChecks.CheckSettings(new() { Servers = [], Bootstrap = bootstraps, InsecureCluster = isInsecure }));
+    [InlineData(false, false, true, null)]
+    [InlineData(true, false, true, "set bootstrap = off")]
+    [InlineData(false, true, true, "insecure-cluster is on")]
+    [InlineData(false, false, false, "without TLS")]
+    public void Settings_for_development_are_reported(bool bootstraps, bool isInsecure, bool hasTls, string? warning) => AssertWarns(
+        warning,
+        ProductionChecks.CheckSettings(
+            new() { Servers = [], Bootstrap = bootstraps, InsecureCluster = isInsecure, Tls = new() { Clients = hasTls } }));
+
+    [Theory]
+    [InlineData(10_000, null)]
+    [InlineData(700, "accepts 700 clients, but max-clients is 10000")]
+    public void Open_file_limit_is_that_of_the_server(int clients, string? warning) => AssertWarns(
+        warning,
+        ProductionChecks.Run(
+            ClusterOn(["a", "b", "c"], $"{Sound}\nmaxclients:{clients}"), new() { Servers = [], MaxClients = 10_000 }, static _ => null));
 
     [Theory]
     [InlineData(512)]
+    [InlineData(520)]
     [InlineData(1024)]
     [InlineData(65_536)]
     public void Default_limit_of_a_container_is_good(long mebibytes)
     {
-        var limits = ProcessLimits.InContainer(mebibytes * MiB);
-        var limit = limits.ApplyTo(new KeyValueStoreOptions { Servers = [] }).MaxMemory;
+        var heap = ProcessLimits.HeapBytesIn(mebibytes * MiB);
+        var limit = new ProcessLimits(heap, mebibytes * MiB, HasServerGc: true).ApplyTo(new() { Servers = [] }).MaxMemory;
 
-        AssertWarns(null, [MachineChecks.JudgeMemory(limits, limit)]);
-        AssertWarns($"at most {limit / MiB}MiB", [MachineChecks.JudgeMemory(limits, limit + MiB)]);
+        AssertWarns(null, [SizingRules.JudgeMemory("a", heap, limit)]);
         Assert.True(limit * 1.7 >= mebibytes * MiB, "The manual promises that 1.7 times the data is enough memory.");
     }
 
     [Theory]
     [InlineData(10_000, 0, "at most 6000MiB")]
+    [InlineData(10_000, 8000, "at most 6000MiB")]
     [InlineData(10_000, 6000, null)]
     [InlineData(256, 100, "at least 512 MiB")]
-    public void Machine_without_a_limit_is_judged_like_a_container(long machine, long limit, string? warning) => AssertWarns(
-        warning, [MachineChecks.JudgeMemory(new ProcessLimits(0, 0, HasServerGc: true) { MachineBytes = machine * MiB }, limit * MiB)]);
+    public void Memory_must_suit_the_limit(long heap, long limit, string? warning) =>
+        AssertWarns(warning, [SizingRules.JudgeMemory("a", heap * MiB, limit * MiB)]);
+
+    [Theory]
+    [InlineData(900, 1000, 90_000, 1, null)]
+    [InlineData(900, 50_000, 90_000, 1, "waited 50.0 ms for a majority: 0.9 ms for server 1, 50.0 ms for server 2, 90.0 ms for")]
+    [InlineData(900, 50_000, 900, 0, "waited 50.0 ms")]
+    public void Slow_majority_is_reported(int first, int second, int third, int isThirdReachable, string? warning)
+    {
+        var cluster = ClusterOn(["a", "b", "c"], $"{Sound}\npeer1:reachable=1,ack_usec={first}\npeer2:reachable=1,ack_usec={second}\n"
+            + $"peer3:reachable={isThirdReachable},ack_usec={third}");
+
+        AssertWarns(warning, DoctorCommand.CheckCluster(cluster));
+        Assert.Equal(warning is not null, StatusCommand.Format(cluster).Contains("for a majority", StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData(1, "at least 2 cores")]

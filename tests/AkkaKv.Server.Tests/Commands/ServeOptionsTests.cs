@@ -59,7 +59,7 @@ public sealed class ServeOptionsTests
     [InlineData(8192, 7872, 7840, 4915)]
     public void Data_may_fill_most_of_a_container(long containerMiB, long heapMiB, long dividedMiB, long maxMiB)
     {
-        var limits = ProcessLimits.InContainer(containerMiB << 20);
+        var limits = new ProcessLimits(ProcessLimits.HeapBytesIn(containerMiB << 20), containerMiB << 20, HasServerGc: true);
 
         var options = limits.ApplyTo(SettingsReader.Parse(Sample.With(""), "test"));
 
