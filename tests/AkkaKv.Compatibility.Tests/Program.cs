@@ -5,6 +5,7 @@ switch (args)
 {
     case ["record", var build, var fixtures, var name]:
         TieringRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, TieringRecorder.Folder, $"{name}.zip"));
+        SeriesRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, SeriesRecorder.Folder, $"{name}.zip"));
         MaintenanceRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Maintenance", $"{name}.zip"));
         DeploymentRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Deployments", $"{name}.zip"));
         FixtureRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, $"{name}.zip"));

@@ -1,3 +1,5 @@
+using AkkaKv.Compatibility.Tests.Recording;
+
 namespace AkkaKv.Compatibility.Tests;
 
 /// <summary>
@@ -9,6 +11,8 @@ public sealed class RestoredBackupTests(SharedServer target) : IClassFixture<Sha
     private readonly TemporaryFolder _folder = new();
 
     public static TheoryData<string> ReleasesWithShards => [.. DeploymentFixture.Releases];
+
+    public static TheoryData<string> ReleasesWithSeries => [.. Fixture.ReleasesIn(SeriesRecorder.Folder)];
 
     [Theory]
     [MemberData(nameof(ReleasedDataTests.ReleasesWithBackups), MemberType = typeof(ReleasedDataTests))]
@@ -30,9 +34,24 @@ public sealed class RestoredBackupTests(SharedServer target) : IClassFixture<Sha
         AssertIsRestored(fixture);
     }
 
+    [Theory]
+    [MemberData(nameof(ReleasesWithSeries))]
+    public void Continuous_backup_is_restored_to_its_end_and_to_an_earlier_time(string release)
+    {
+        var fixture = Fixture.Extract(release, _folder.Root, SeriesRecorder.Folder);
+        var series = SeriesRecorder.SeriesOf(fixture);
+
+        Subcommand.Run("backup", series, "--check");
+        AssertIsRestored(fixture, series);
+        AssertIsRestored(SeriesRecorder.EarlierOf(fixture), series, "--until", File.ReadAllText(SeriesRecorder.EarlierTimeOf(fixture)));
+    }
+
     public void Dispose() => _folder.Dispose();
 
-    private void AssertIsRestored(Fixture fixture)
+    private void AssertIsRestored(Fixture fixture) => AssertIsRestored(fixture, fixture.Backup);
+
+    /// <param name="source">The arguments of <c>restore</c> that say what to restore.</param>
+    private void AssertIsRestored(Fixture fixture, params string[] source)
     {
         // Backups have much in common, so anything that is left of an earlier one could hide a loss.
         using var client = target.Emptied().Connect();
@@ -41,7 +60,7 @@ public sealed class RestoredBackupTests(SharedServer target) : IClassFixture<Sha
         Assert.Empty(ContentDump.Indexes(client));
         Assert.Equal(["'user default on nopass ~* &* +@all'"], ContentDump.Users(client));
 
-        Subcommand.Run("restore", fixture.Backup, "--users", "--servers", target.Server.Address);
+        Subcommand.Run(["restore", .. source, "--users", "--servers", target.Server.Address]);
 
         fixture.AssertIsContentOf(client);
     }
