@@ -107,7 +107,7 @@ internal sealed class ShardArchiver(
         try
         {
             if (backup?.Find(cluster) is { } part)
-                start = Resume(part.Position);
+                start = Resume(part.Position, end.First);
         }
         catch (InvalidBackupException damage)
         {
@@ -120,13 +120,22 @@ internal sealed class ShardArchiver(
     }
 
     /// <summary>Moves to the end of the archive, and returns the entry after which that has no gap.</summary>
-    private LogIndex Resume(LogPosition backup)
+    /// <param name="retained">The first entry that a server has.</param>
+    private LogIndex Resume(LogPosition backup, LogIndex retained)
     {
         var archive = new LogArchive(series, cluster);
         var segments = archive.ListFrom(backup.Index);
         if (LogArchive.Join(segments) is not [.., var range] || range.Last == backup.Index)
         {
             Tail.MoveTo(backup.Index, backup.Epoch);
+
+            // A backup can be stored before the log that leads to it. A log that continues the backup has the same earlier entries too.
+            if (segments.Count == 0 && archive.ListFrom(retained.Previous) is [_, ..] earlier)
+            {
+                Tail.ReadEnd();
+                Tail.MoveTo(earlier.Max(static name => name.Last), epoch: null);
+            }
+
             return backup.Index;
         }
 

@@ -78,6 +78,25 @@ public sealed class ArchiveTests : ProcessTestBase
     }
 
     [Fact]
+    public async Task Backup_that_is_ahead_of_the_archived_log_leaves_no_gap_before_it()
+    {
+        var server = await StartServerAsync();
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+        var between = await WriteAsync(server, "1");
+        await WriteAsync(server, "2");
+        await RunAsync(["backup", Series, "--servers", server.Address]);
+
+        archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+
+        Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
+        await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
+    }
+
+    [Fact]
     public async Task Outage_of_the_storage_leaves_no_gap_and_stops_the_recorded_time()
     {
         var (s3, server) = (Own(new MockS3 { OutageMax = TimeSpan.Zero }), await StartServerAsync());
