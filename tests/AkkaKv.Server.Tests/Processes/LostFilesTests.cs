@@ -35,7 +35,7 @@ public sealed class LostFilesTests : ProcessTestBase
         var first = cluster[1];
         await FillAsync(first);
 
-        foreach (var server in cluster.Servers) Directory.Delete(server.DataDirectory, recursive: true);
+        foreach (var server in cluster.Servers) DeleteDirectory(server);
         foreach (var server in cluster.Servers) await server.Process.WaitForOutputAsync("is gone");
 
         await Wait.UntilAsync(() => first.Ask("SET refused 1")?.StartsWith("-MISCONF", StringComparison.Ordinal) == true);
@@ -62,11 +62,11 @@ public sealed class LostFilesTests : ProcessTestBase
         await cluster.StartAllAsync();
         var leader = await cluster.SettledLeaderAsync();
         var (behind, backup) = (cluster.Others(leader).First(), Folder.At("rescue.backup"));
-        Directory.Delete(behind.DataDirectory, recursive: true);
+        DeleteDirectory(behind);
         await behind.Process.WaitForOutputAsync("is gone");
         await leader.ExpectAsync("SET counter 0", "+OK");
 
-        foreach (var server in cluster.Others(behind)) Directory.Delete(server.DataDirectory, recursive: true);
+        foreach (var server in cluster.Others(behind)) DeleteDirectory(server);
         using var writer = leader.Connect();
         var acknowledged = 0;
         while (writer.Do("INCR", "counter")[0] != '-') acknowledged++;
@@ -112,5 +112,13 @@ public sealed class LostFilesTests : ProcessTestBase
         using var client = server.Connect();
         var values = client.RequireAll([.. Enumerable.Range(0, Keys).Select(static key => (string[])["GET", $"key{key}"])]);
         Assert.All(values, static (value, key) => Assert.Contains(ValueOf(key), value.ToString(), StringComparison.Ordinal));
+    }
+
+    /// <summary>A running server could create a file just before its emptied directory is removed.</summary>
+    private static void DeleteDirectory(ServerUnderTest server)
+    {
+        server.Freeze();
+        Directory.Delete(server.DataDirectory, recursive: true);
+        server.Thaw();
     }
 }
