@@ -17,6 +17,10 @@ namespace AkkaKv.Server.Commands;
 internal static partial class MachineChecks
 {
     private const int SyncSamples = 50;
+
+    /// <summary>With less free space beside its log and its reserve, a server has to shrink them to continue.</summary>
+    private const long StoreFreeBytesMin = 16L << 20;
+
     private const int ClockUnsynchronized = 0x40; // STA_UNSYNC of adjtimex.
     private const int TimexStatusIndex = 10; // The index of timex.status, in 4-byte units.
 
@@ -82,7 +86,7 @@ internal static partial class MachineChecks
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem, bool hasStore = false)
     {
         var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
-        return free < SizingRules.DiskBytesMin && !hasStore
+        return free < (hasStore ? StoreFreeBytesMin : SizingRules.DiskBytesMin)
             ? new(Severity.Problem, text, $"Free or add disk space. {SizingRules.Reference}")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",

@@ -52,10 +52,11 @@ public sealed class DoctorTests
         Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 1L << 40, fileSystem)}", StringComparison.Ordinal);
 
     [Theory]
-    [InlineData(false, "problem")]
-    [InlineData(true, "good")]
-    public void Only_a_new_server_needs_free_space_for_its_log_and_reserve(bool hasStore, string severity) =>
-        Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 300_000_000, "ext4", hasStore)}", StringComparison.Ordinal);
+    [InlineData(false, 300_000_000, "problem")]
+    [InlineData(true, 300_000_000, "good")]
+    [InlineData(true, 1_000_000, "problem")]
+    public void New_server_needs_more_free_space_than_one_that_has_its_log_and_reserve(bool hasStore, long free, string severity) =>
+        Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", free, "ext4", hasStore)}", StringComparison.Ordinal);
 
     [Fact]
     public void Machine_checks_give_advice_and_leave_no_files()
