@@ -24,6 +24,9 @@ internal static class MemoryDemand
     public static bool CreatesData(in OperationFrame command) =>
         Any(command, static (operation, _) => operation.Is(CommandFlags.DenyOutOfMemory));
 
+    public static bool HasWritingScript(in OperationFrame command) =>
+        Any(command, static (operation, _) => operation is ScriptOperation && operation.Is(CommandFlags.Write));
+
     /// <summary>Returns true if a command waits while eviction is behind. A lock does not, because a late renewal loses it.</summary>
     public static bool WaitsForEviction(in OperationFrame command) => Any(command, static (operation, arguments) =>
         operation is ScriptOperation ? IsWriteButNoLock(operation, arguments) : operation.Is(CommandFlags.DenyOutOfMemory));

@@ -44,8 +44,9 @@ public sealed class MemoryGateTests
     [InlineData("LUA|return redis.call('set', 'new', 1)", Refused, Waits, Refused, Waits)]
     [InlineData("LUA|return redis.call('del', 'hash')", "1", Waits, "1", Waits)]
     [InlineData("LUA|return redis.call('hgetex', 'hash', 'ex', 9, 'fields', 1, 'a')", "[1]", Waits, Hard, Waits)]
-    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('append', 'new', ('x'):rep(9999))", "9999", Waits, Hard, Waits)]
-    [InlineData("LUA|#!lua flags=allow-oom\nreturn redis.call('append', 'new', ('x'):rep(9999))", "9999", Waits, Hard, Waits)]
+    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('append', 'new', ('x'):rep(9999))", Refused, Waits, Refused, Waits)]
+    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('hset', 'hash', 'c', 3)", "1", Waits, "1", Waits)]
+    [InlineData("EXEC|DEL hash|EVAL redis.call('set','new',1) 0", Refused, Waits, Refused, Waits)]
     [InlineData("HGETEX hash EX 9 FIELDS 1 a", "[1]", "[1]", Hard, Waits)]
     [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a", "[[1]]", "[[1]]", Hard, Waits)]
     [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a|DEL filler", "[[1], 1]", "[[1], 1]", "[[1], 1]", "[[1], 1]")]
@@ -72,6 +73,25 @@ public sealed class MemoryGateTests
             if (replies[(int)level] is Refused or Hard or Waits)
                 Assert.Equal(before, SnapshotTests.Describe(log.State.Find("hash"u8)!) + log.State.Count);
         }
+    }
+
+    /// <summary>Like a rate limiter, the script begins with a removal that finds nothing.</summary>
+    [Theory]
+    [InlineData("redis.call('del', KEYS[1]) ")]
+    [InlineData("#!lua flags=allow-oom\n")]
+    public void Scripts_exceed_the_limit_by_a_margin_that_leaves_room_for_locks(string start)
+    {
+        const long Max = 3_200_000;
+        Set(_log, Limits(Max, dataBytes: Max, commandBytes: 6_000_000));
+        var (key, reply) = (0, "");
+
+        for (; key < 5000 && !reply.StartsWith('-'); key++)
+            reply = _log.Do("EVAL", $"{start}return redis.call('set', KEYS[1], ARGV[1])", "1", $"key{key}", new string('x', 1000));
+
+        Assert.Contains(Refused, reply, StringComparison.Ordinal);
+        Assert.InRange(_log.State.StoredBytes, Max + (Max / 40), Max + (Max / 30));
+        Assert.Null(_log.Get($"key{key - 1}"));
+        Assert.DoesNotContain("OOM", _log.Do(Acquire), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway.Tests.Commands;
 
@@ -6,6 +7,7 @@ namespace AkkaKv.Gateway.Tests.Commands;
 public sealed class ScriptShortageTests
 {
     private const string Move = "return redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]))";
+    private const string Grow = "return redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999))";
     private const string Add = "return redis.call('RPUSH', KEYS[2], 'job')";
     private const string Unmoved = "waiting", Moved = "active", Lost = "", Doubled = "waiting active";
 
@@ -21,13 +23,14 @@ public sealed class ScriptShortageTests
         Assert.All(Callers(script), call => AssertOutcome(FeatureLevel.Current, areDisksFull: false, call, reply, keys));
 
     [Theory]
-    [InlineData(Move, "-MISCONF", Unmoved)]
-    [InlineData("#!lua flags=allow-oom\n" + Move, "-MISCONF", Unmoved)]
-    [InlineData("return redis.pcall('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]))", "-MISCONF", Unmoved)]
-    [InlineData("redis.pcall('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1])) error('no room')", "-MISCONF", Unmoved)]
-    [InlineData("redis.call('DEL', KEYS[1]) redis.pcall('SET', KEYS[2], 'optional') return 'deleted'", "deleted", Lost)]
+    [InlineData(Add, "-MISCONF", Unmoved)]
+    [InlineData(Grow, "-MISCONF", Unmoved)]
+    [InlineData("#!lua flags=allow-oom\n" + Add, "-MISCONF", Unmoved)]
+    [InlineData("redis.pcall('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999)) return 'ignored'", "-MISCONF", Unmoved)]
+    [InlineData("redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999)) error('its own')", "-MISCONF", Unmoved)]
+    [InlineData(Move, "1", Moved)]
     [InlineData("redis.call('DEL', KEYS[1]) error('its own')", "-ERR", Lost)]
-    public void Script_that_fails_for_full_disks_is_rolled_back(string script, string reply, string keys) =>
+    public void Full_disks_roll_back_a_script_that_grows_the_data(string script, string reply, string keys) =>
         Assert.All(Callers(script), call => AssertOutcome(FeatureLevel.Current, areDisksFull: true, call, reply, keys));
 
     [Theory]
@@ -42,12 +45,17 @@ public sealed class ScriptShortageTests
     public void Next_script_inherits_nothing(bool areDisksFull, string reply)
     {
         using var fixture = Full(FeatureLevel.Current, areDisksFull, library: null, out var client);
-        client.Do("EVAL", Move, "2", "waiting", "active");
+        client.Do("EVAL", Grow, "2", "waiting", "active");
 
         Assert.StartsWith(reply, client.Do("EVAL", Add, "2", "waiting", "other"), StringComparison.Ordinal);
         Assert.StartsWith("-ERR", client.Do("EVAL", "redis.call('FLUSHALL') error('its own')", "0"), StringComparison.Ordinal);
         Assert.Equal("0", client.Do("DBSIZE"));
     }
+
+    /// <summary>A script that only reads is not checked, and only a write counts as having added data.</summary>
+    [Fact]
+    public void Shortage_refuses_only_writes() => Assert.All(
+        OperationTable.All.Where(Shortage.Disk.Refuses), static operation => Assert.True(operation.Is(CommandFlags.Write), operation.Name));
 
     /// <summary>Returns the script with declared and with undeclared keys, and as a function.</summary>
     private static Call[] Callers(string script)

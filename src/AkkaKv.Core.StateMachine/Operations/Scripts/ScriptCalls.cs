@@ -73,7 +73,8 @@ internal sealed class ScriptCalls
     public void Begin(bool onlyReads, int flags = 0)
     {
         _onlyReads = onlyReads;
-        Shortage.Begin(flags);
+        Shortage.End();
+        if (!onlyReads) Shortage.Begin(flags);
         _nextKey = -1;
         IsResp3 = false;
         ReleaseBuffers();
@@ -110,7 +111,7 @@ internal sealed class ScriptCalls
                 call.Stop();
             }
 
-            if (operation.Is(CommandFlags.Write)) Shortage.OnWrite();
+            if (operation.Is(CommandFlags.Write)) Shortage.OnWrite(operation);
             if (operation.Is(CommandFlags.ReadOnly)) Context.Observer?.OnRead(operation, arguments);
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
             Context.HeldBytes = HeldBytes + length;
@@ -188,7 +189,7 @@ internal sealed class ScriptCalls
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
 
         if (Shortage.Check(operation) is { } refusal) return refusal;
-        var valueBytesMax = Context.ValueLimit.Bytes ?? Limits.ValueBytesMax;
+        var valueBytesMax = Context.Features.KeepsScriptsWhole ? Context.ValueBytesMax : Context.ValueLimit.Bytes ?? Limits.ValueBytesMax;
         var error = operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Features);
 
         // A command that runs pays for its arguments itself.

@@ -168,14 +168,13 @@ internal sealed class ScriptEngine
             end = _machine.Run(WriteResult, outcome.Value);
         }
 
-        var lacksDiskSpace = _calls.Shortage.RollsBackErrors
-            && (end.Status == LuaStatus.Failed || (end.IsReturned && x.Reply.From(scope.ReplyStart).Span is [(byte)'-', ..]));
+        var shortageError = end.Status is LuaStatus.Returned or LuaStatus.Failed ? _calls.Shortage.RollbackError : null;
         x.Budget.ChargeBytes(end.Steps * WorkPerStep);
         Release(x, end);
-        if (lacksDiskSpace)
+        if (shortageError is not null)
         {
             scope.End(ref x, rollsBack: true);
-            x.Reply.Error(Shortage.Disk.ScriptError);
+            x.Reply.Error(shortageError);
             return;
         }
 

@@ -41,6 +41,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         // A replica that has just loaded a snapshot does not have the figures of the previous command.
         context.Allowance = MemoryAllowance.Unlimited;
         context.IsFull = false;
+        context.ScriptGrowthBytes = ServerLimits.FigureMax;
         return isApplied;
     }
 
@@ -56,11 +57,12 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         long? largeInputBytes = large is null ? null : x.InputBytes;
         context.Allowance = MemoryAllowance.For(operation, use.Heap, use.HeapBytes, state.Uploads.MemoryBytes, largeInputBytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
+        if (operation.Is(CommandFlags.Script)) context.ScriptGrowthBytes = use.ScriptGrowthBytes;
         if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandBytesMax) };
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.
         var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
-        if (isClientWrite && context.IsFull && MemoryDemand.CreatesData(command))
+        if (isClientWrite && context.IsFull && IsRefusedWhenFull(command))
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
         }
@@ -76,6 +78,10 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
         return true;
     }
+
+    /// <summary>A script that failed inside a transaction would leave the other commands in effect.</summary>
+    private bool IsRefusedWhenFull(in OperationFrame command) => MemoryDemand.CreatesData(command)
+        || (command.Operation is Transaction && context.Features.KeepsScriptsWhole && MemoryDemand.HasWritingScript(command));
 
     /// <summary>
     /// Below the hard limit, the memory of an ordinary command bounds its growth. That of a command with an undo log does not, because
