@@ -71,6 +71,8 @@ public sealed class ScenarioTests
             (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
         ["applying does not wait for memory"] = (HeapScenarios.WritesOutpaceASnapshot, HeapScenarios.Plan, "R23: the share OldVersions"),
         ["a script's live memory includes cached code"] = (CommandMemoryScenarios.ScriptMakesGarbage, CommandMemoryScenarios.Plan, "R18"),
+        ["a full store refuses each call of a script"] =
+            (CommandMemoryScenarios.ScriptsMoveJobsInAFullStore, CommandMemoryScenarios.Plan, "R18"),
         ["a document is indexed with its server's own memory"] =
             (CommandMemoryScenarios.DocumentNeedsTooMuchMemory, CommandMemoryScenarios.Plan, "R18"),
         ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheMemory, TieringScenarios.Plan, "R38: cold keys"),
@@ -254,6 +256,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [InlineData("a script's live memory includes cached code")]
+    [InlineData("a full store refuses each call of a script")]
     [InlineData("a document is indexed with its server's own memory")]
     public void Memory_limit_that_differs_between_replicas_is_caught(string mutant) => AssertCaught(mutant);
 

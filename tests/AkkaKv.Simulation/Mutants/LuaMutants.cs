@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Lua;
 using AkkaKv.Simulation.World;
@@ -46,6 +47,17 @@ internal static class LuaMutants
         foreach (var script in ScriptsOf(MutantCatalog.DatabasesOf(state).Scripts.Compiled).Values)
             SetMark(MainOf(script.Lua!), Uncounted);
     }
+
+    /// <summary>Makes one server end a script between two writes in a full store, as level 7 does.</summary>
+    public static void RefuseEachCall(SimulatedServer server)
+    {
+        if (server.Id.Ordinal != 1 || server.Replica?.State.Context is not { Features.KeepsScriptsWhole: true } context) return;
+        context.Features = context.Features with { };
+        SetKeepsScriptsWhole(context.Features, false);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_KeepsScriptsWhole")]
+    private static extern void SetKeepsScriptsWhole(Features features, bool value);
 
     private static Action<SimulatedServer> With(string? library, string name, LuaBody body)
     {

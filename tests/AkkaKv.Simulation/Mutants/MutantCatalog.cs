@@ -213,6 +213,7 @@ internal static class MutantCatalog
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
         new("a script's live memory includes cached code") { AfterReplicaStep = LuaMutants.CountCachedCode },
+        new("a full store refuses each call of a script") { AfterReplicaStep = LuaMutants.RefuseEachCall },
         new("a restarted server republishes script messages", "R24: .* published twice")
         {
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,

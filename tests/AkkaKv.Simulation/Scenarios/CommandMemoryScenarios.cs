@@ -42,6 +42,30 @@ internal static class CommandMemoryScenarios
         driver.Finish();
     }
 
+    /// <summary>Just above the limit, a script that moves a job takes effect, and one that also adds much data has none.</summary>
+    public static void ScriptsMoveJobsInAFullStore(ScenarioDriver driver)
+    {
+        const string Move = "redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1])) redis.call('SETRANGE', KEYS[3], ARGV[1], 'x')";
+        const string Count = "redis.call('SET', KEYS[3], redis.call('LLEN', KEYS[1]) .. '+' .. redis.call('LLEN', KEYS[2]))";
+        driver.Begin(0);
+        Execute(driver, "RPUSH", "waiting", "1", "2", "3", "4", "5");
+        Execute(driver, "SETRANGE", "filler", "2000000", "x");
+        MoveWhileFull();
+        driver.RestartFromSnapshot(2, leader: 0);
+        MoveWhileFull();
+        Execute(driver, "EVAL", Count, "3", "waiting", "active", "result");
+        RequireResult(driver, "3+2");
+        driver.Finish();
+
+        void MoveWhileFull()
+        {
+            Execute(driver, "CONFIG", "SET", "maxmemory", $"{driver.Cluster.Checks.Reference.State!.StoredBytes - 10_000}");
+            Execute(driver, "EVAL", Move, "3", "waiting", "active", "note", "10");
+            Execute(driver, "EVAL", Move, "3", "waiting", "active", "note", "200000");
+            Execute(driver, "CONFIG", "SET", "maxmemory", "0");
+        }
+    }
+
     private static void RunAroundRestart(ScenarioDriver driver, params string[] command)
     {
         Execute(driver, command);
