@@ -128,20 +128,33 @@ internal sealed class ShardArchiver(
         if (LogArchive.Join(segments) is not [.., var range] || range.Last == backup.Index)
         {
             Tail.MoveTo(backup.Index, backup.Epoch);
-
-            // A backup can be stored before the log that leads to it. A log that continues the backup has the same earlier entries too.
-            if (segments.Count == 0 && archive.ListFrom(retained.Previous) is [_, ..] earlier)
-            {
-                Tail.ReadEnd();
-                Tail.MoveTo(earlier.Max(static name => name.Last), epoch: null);
-            }
-
+            if (segments.Count == 0)
+                MoveBack(archive, retained, backup);
             return backup.Index;
         }
 
         var last = segments.Find(name => !name.IsEmpty && name.Last == range.Last);
         Tail.MoveTo(range.Last, last is null ? null : archive.Read(last).Entries[^1].Epoch);
         return range.First.Previous;
+    }
+
+    /// <summary>A backup can be stored before the log that leads to it. Moves to that log's end, if the servers continue it.</summary>
+    private void MoveBack(LogArchive archive, LogIndex retained, LogPosition backup)
+    {
+        if (archive.ListFrom(retained).Where(static name => !name.IsEmpty).MaxBy(static name => name.Last) is not { } last)
+            return;
+
+        // The servers must continue the backup in any case.
+        Tail.ReadEnd();
+        Tail.MoveTo(last.Last, archive.Read(last).Entries[^1].Epoch);
+        try
+        {
+            Tail.ReadEnd();
+        }
+        catch (InvalidDataException)
+        {
+            Tail.MoveTo(backup.Index, backup.Epoch);
+        }
     }
 
     private LogPosition Add(ReadOnlyMemory<byte> entries)

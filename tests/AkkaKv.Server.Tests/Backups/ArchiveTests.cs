@@ -96,6 +96,54 @@ public sealed class ArchiveTests : ProcessTestBase
         await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
     }
 
+    [HeavyFact]
+    public async Task Log_of_an_older_copy_is_not_joined_to_the_archived_one()
+    {
+        Prerequisite.RequireLinux("cp");
+        var server = await StartServerAsync();
+        await FollowAsync();
+        await RestartAsync(() => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
+        await WriteAsync(server, "abandoned");
+        await FollowAsync();
+        await RestartAsync(() =>
+        {
+            Directory.Delete(server.DataDirectory, recursive: true);
+            Directory.Move(Folder.At("copy"), server.DataDirectory);
+        });
+
+        // The second history grows past the end of the archive.
+        var time = "";
+        while (ReadIndex() < NameOf(Segments[^1]).Last.Value + 10)
+            time = await WriteAsync(server, "second");
+        await WriteAsync(server, "later");
+        await RunAsync(["backup", Series, "--servers", server.Address]);
+        await FollowAsync();
+
+        Assert.Contains("lacks the entries", Assert.Throws<InvalidBackupException>(() => Recover(time)).Message);
+        Assert.Equal("later", Recover(until: null));
+
+        long ReadIndex()
+        {
+            using var client = server.Connect();
+            return client.Require("BACKUP", "POSITION").Items[1].Integer;
+        }
+
+        async Task FollowAsync()
+        {
+            var archiver = Follow(server);
+            await archiver.WaitUntilStoredAsync();
+            await archiver.StopAsync();
+        }
+
+        async Task RestartAsync(Action whileStopped)
+        {
+            await server.StopCleanlyAsync();
+            whileStopped();
+            server.Start();
+            await server.WaitUntilReadyAsync();
+        }
+    }
+
     [Fact]
     public async Task Outage_of_the_storage_leaves_no_gap_and_stops_the_recorded_time()
     {
