@@ -32,8 +32,7 @@ internal sealed class SnapshotRecords(ICommandExecutor store, JournalKeys keys)
     /// <summary>Replaces the snapshot ARGV[2] with ARGV[3], if any. A full store refuses HSET, and is left without a record.</summary>
     private static readonly StoreScript Lower = new(Preamble + """
         if record ~= ARGV[2] then return end
-        redis.call('HDEL', KEYS[1], field)
-        if ARGV[3] ~= '' then redis.pcall('HSET', KEYS[1], field, ARGV[3]) end
+        if ARGV[3] == '' or type(redis.pcall('HSET', KEYS[1], field, ARGV[3])) == 'table' then redis.call('HDEL', KEYS[1], field) end
         """);
 
     /// <summary>

@@ -94,6 +94,28 @@ public sealed class MemoryGateTests
         Assert.DoesNotContain("OOM", _log.Do(Acquire), StringComparison.Ordinal);
     }
 
+    /// <summary>The data shrinks with each script, but its limit falls faster.</summary>
+    [Fact]
+    public void Scripts_cannot_turn_a_full_store_into_large_collections()
+    {
+        _log.Do("DEL", "filler");
+        for (var key = 0; key < 2000; key++) _log.Do("SET", $"job{key}", new string('x', 1500));
+        var max = _log.State.StoredBytes - 1000;
+        var limits = Limits(max, dataBytes: max, commandBytes: 6_000_000);
+        Set(_log, limits with { Servers = limits.Servers with { WeightedMax = max } });
+        var (moved, reply) = (0, "");
+
+        for (; moved < 2000 && !reply.StartsWith('-'); moved++)
+        {
+            reply = _log.Do(
+                "EVAL", "return redis.call('rpush', KEYS[2], redis.call('getdel', KEYS[1]):sub(1, 1400))", "2", $"job{moved}", "results");
+        }
+
+        Assert.Contains(Refused, reply, StringComparison.Ordinal);
+        Assert.InRange(moved, 20, 200);
+        Assert.Equal($"{moved - 1}", _log.Do("LLEN", "results"));
+    }
+
     [Fact]
     public void Each_command_of_a_request_finds_the_size_that_the_previous_one_has_left()
     {

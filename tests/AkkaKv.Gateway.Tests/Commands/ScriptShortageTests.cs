@@ -7,7 +7,6 @@ namespace AkkaKv.Gateway.Tests.Commands;
 public sealed class ScriptShortageTests
 {
     private const string Move = "return redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]))";
-    private const string Grow = "return redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999))";
     private const string Add = "return redis.call('RPUSH', KEYS[2], 'job')";
     private const string Unmoved = "waiting", Moved = "active", Lost = "", Doubled = "waiting active";
 
@@ -24,13 +23,13 @@ public sealed class ScriptShortageTests
 
     [Theory]
     [InlineData(Add, "-MISCONF", Unmoved)]
-    [InlineData(Grow, "-MISCONF", Unmoved)]
     [InlineData("#!lua flags=allow-oom\n" + Add, "-MISCONF", Unmoved)]
-    [InlineData("redis.pcall('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999)) return 'ignored'", "-MISCONF", Unmoved)]
-    [InlineData("redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1]):rep(999)) error('its own')", "-MISCONF", Unmoved)]
-    [InlineData(Move, "1", Moved)]
+    [InlineData("redis.pcall('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1])) return 'ignored'", "-MISCONF", Unmoved)]
+    [InlineData("redis.call('RPUSH', KEYS[2], redis.call('LPOP', KEYS[1])) error('its own')", "-MISCONF", Unmoved)]
+    [InlineData(Move, "-MISCONF", Unmoved)]
+    [InlineData("redis.pcall('RPUSH', KEYS[2], 'optional') return redis.call('DEL', KEYS[1])", "1", Lost)]
     [InlineData("redis.call('DEL', KEYS[1]) error('its own')", "-ERR", Lost)]
-    public void Full_disks_roll_back_a_script_that_grows_the_data(string script, string reply, string keys) =>
+    public void Full_disks_roll_back_a_script_that_adds_data(string script, string reply, string keys) =>
         Assert.All(Callers(script), call => AssertOutcome(FeatureLevel.Current, areDisksFull: true, call, reply, keys));
 
     [Theory]
@@ -45,7 +44,7 @@ public sealed class ScriptShortageTests
     public void Next_script_inherits_nothing(bool areDisksFull, string reply)
     {
         using var fixture = Full(FeatureLevel.Current, areDisksFull, library: null, out var client);
-        client.Do("EVAL", Grow, "2", "waiting", "active");
+        client.Do("EVAL", Move, "2", "waiting", "active");
 
         Assert.StartsWith(reply, client.Do("EVAL", Add, "2", "waiting", "other"), StringComparison.Ordinal);
         Assert.StartsWith("-ERR", client.Do("EVAL", "redis.call('FLUSHALL') error('its own')", "0"), StringComparison.Ordinal);

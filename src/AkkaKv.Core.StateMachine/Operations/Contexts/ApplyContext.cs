@@ -99,8 +99,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>The <see cref="MemoryUse.ScriptGrowthBytes"/> when the current script began.</summary>
-    public long ScriptGrowthBytes { get; set; } = ServerLimits.FigureMax;
+    /// <summary>What applies the current command under the logged memory limits; null if there are none.</summary>
+    public MemoryGate? Gate { get; set; }
 
     /// <summary>The work that one atomic scope may do.</summary>
     public long AtomicWorkMax => LargeBudget?.Limits.WorkBytes ?? databases.Budget.AtomicWorkBytes;

@@ -1,25 +1,32 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>
 /// Applies a <see cref="Shortage"/> to a script (rule R24). A script that moves a job from one key to another must not end between the
-/// removal and the addition. As in Redis, no call is therefore refused after the first write. Instead, the whole script is rolled back if
-/// it has added too much.
+/// removal and the addition. As in Redis, no call is therefore refused after the first write. Instead, the whole script may be rolled back.
 /// </summary>
 internal sealed class ScriptShortage(ScriptContext context)
 {
+    /// <summary>Scripts may exceed a limit by this fraction, so that workers can take jobs. It fits the margin of a restore.</summary>
+    private const int MarginDivisor = 32;
+
     private Shortage? _shortage;
     private bool _admitsAllCalls;
 
     /// <summary>True if a call has run that the shortage refuses outside a script.</summary>
     private bool _hasAdded;
 
-    /// <summary>The size of the data up to which such a script takes effect.</summary>
-    private long _dataBytesMax;
+    private (long Data, long AlwaysResident) _overrunBefore;
 
-    /// <summary>The error of a script that must be rolled back; otherwise null.</summary>
-    public string? RollbackError => _hasAdded && DataBytes > _dataBytesMax ? _shortage!.ScriptError : null;
+    /// <summary>
+    /// The error of a script that must be rolled back; otherwise null. Full disks have no margin, because no replicated figure tells how
+    /// much a script adds to the files.
+    /// </summary>
+    public string? RollbackError => _hasAdded && (_shortage == Shortage.Disk || HasOverrunGrown) ? _shortage!.ScriptError : null;
 
-    private long DataBytes => context.Apply!.Databases.Memory.At(context.Features);
+    private bool HasOverrunGrown =>
+        MeasureOverrun() is var after && (after.Data > _overrunBefore.Data || after.AlwaysResident > _overrunBefore.AlwaysResident);
 
     /// <summary>Begins a script that may write.</summary>
     /// <param name="flags">The script's or function's <see cref="FunctionFlags"/>.</param>
@@ -27,8 +34,7 @@ internal sealed class ScriptShortage(ScriptContext context)
     {
         _shortage = context.Apply is not { } log ? null : context.ValueLimit.Shortage ?? (log.IsFull ? Shortage.Memory : null);
         _admitsAllCalls = (flags & FunctionFlags.AllowOomBit) != 0;
-        if (_shortage is not null)
-            _dataBytesMax = DataBytes + (_shortage == Shortage.Disk ? 0 : context.Apply!.ScriptGrowthBytes);
+        if (_shortage == Shortage.Memory) _overrunBefore = MeasureOverrun();
     }
 
     public void End() => (_shortage, _hasAdded) = (null, false);
@@ -42,5 +48,18 @@ internal sealed class ScriptShortage(ScriptContext context)
     {
         _admitsAllCalls = true;
         _hasAdded |= _shortage?.Refuses(operation) == true;
+    }
+
+    /// <summary>
+    /// Returns the bytes by which each size exceeds its limit and its margin. A script can raise them without growing the data, because
+    /// large collections lower the limits. Half of the room below the hard limit stays for locks.
+    /// </summary>
+    private (long Data, long AlwaysResident) MeasureOverrun()
+    {
+        if (context.Apply?.Gate?.Use is not { } use) return default;
+        var marginMax = use.Heap.CommandBytes / 2;
+        return (Of(use.Data), Of(use.AlwaysResident));
+
+        long Of(Occupancy size) => size.Max == 0 ? 0 : Math.Max(0, size.Bytes - size.Max - Math.Min(size.Max / MarginDivisor, marginMax));
     }
 }

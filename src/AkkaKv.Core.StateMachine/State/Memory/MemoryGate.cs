@@ -24,6 +24,9 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// <summary>The bytes of results that a session may record. They count as data, and must leave memory to the next command.</summary>
     public long SessionResultBytesMax => state.Parts.MemoryLimits.Published?.Value.Servers.Heap.CommandBytes / 4 ?? long.MaxValue;
 
+    /// <summary>The size of the data at this point of a command that the gate applies.</summary>
+    public MemoryUse Use => new(state, state.Parts.MemoryLimits.Published!.Value);
+
     /// <summary>Executes a command, or refuses it.</summary>
     /// <param name="large">The logged limits of a large command; null for an ordinary one.</param>
     /// <param name="mayWait">False for an uploaded command, whose first chunk has waited in its place.</param>
@@ -36,12 +39,13 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
             return true;
         }
 
+        context.Gate = this;
         var isApplied = TryApply(command, new MemoryUse(state, limits.Value), large, mayWait, ref x);
 
         // A replica that has just loaded a snapshot does not have the figures of the previous command.
         context.Allowance = MemoryAllowance.Unlimited;
         context.IsFull = false;
-        context.ScriptGrowthBytes = ServerLimits.FigureMax;
+        context.Gate = null;
         return isApplied;
     }
 
@@ -57,7 +61,6 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         long? largeInputBytes = large is null ? null : x.InputBytes;
         context.Allowance = MemoryAllowance.For(operation, use.Heap, use.HeapBytes, state.Uploads.MemoryBytes, largeInputBytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
-        if (operation.Is(CommandFlags.Script)) context.ScriptGrowthBytes = use.ScriptGrowthBytes;
         if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandBytesMax) };
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.

@@ -12,12 +12,6 @@ internal readonly record struct Occupancy(long Bytes, long Max, long StagedBytes
     /// <summary>The most that a slot move may evict keys for, so that one which never fits empties no cache.</summary>
     public long MovedBytesMax => Max / 4;
 
-    /// <summary>
-    /// Scripts may exceed the limit by a 32nd, so that workers can take jobs from a full queue. With more, locks would meet the hard limit,
-    /// and the store's backup would not fit the margin of a restore.
-    /// </summary>
-    public long ScriptGrowthBytes => Max == 0 ? ServerLimits.FigureMax : Math.Max(0, Max + (Max / 32) - Bytes);
-
     /// <summary>The bytes that eviction must free. Nothing is evicted for what a restore has staged (rule R26).</summary>
     public long Excess => Bytes - StagedBytes + (IsMove ? Math.Min(StagedBytes, MovedBytesMax) : 0) - Max;
 }
