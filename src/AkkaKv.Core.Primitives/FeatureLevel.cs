@@ -25,7 +25,7 @@ internal static class FeatureLevel
     /// <summary>The level of release 0.4.0.</summary>
     public const int V7 = 7;
 
-    /// <summary>The level of the next release. It may change until then.</summary>
+    /// <summary>The level of release 0.5.0.</summary>
     public const int V8 = 8;
 
     /// <summary>From this level on, a barrier may hold a roster.</summary>
