@@ -50,6 +50,9 @@ internal static class CommandMemoryScenarios
         driver.Begin(0);
         Execute(driver, "RPUSH", "waiting", "1", "2", "3", "4", "5");
         Execute(driver, "SETRANGE", "filler", "2000000", "x");
+
+        // The first script creates the table of the script cache, which is larger than the margin of so small a store.
+        Execute(driver, "EVAL", Count, "3", "waiting", "active", "result");
         MoveWhileFull();
         driver.RestartFromSnapshot(2, leader: 0);
         MoveWhileFull();
