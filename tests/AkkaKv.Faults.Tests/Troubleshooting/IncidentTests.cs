@@ -21,6 +21,8 @@ public sealed class IncidentTests
         Operator.Fill(cluster[1]);
         var (reports, report) = (0, new string('x', 500_000));
 
+        // The largest key has a plain name, as on the page. The others have names that a careless pipeline would split.
+        using (var first = Operator.LogIn(cluster[1])) first.Require(["SET", "report:0", $"{report} with an appendix of a few more words"]);
         Fill();
         await Operator.RepeatUntilAsync(Fill, transcript.RunNextAsync());
         await transcript.RunNextAsync();
