@@ -37,8 +37,15 @@ public class SocketMemoryTests : TransportTestBase
         using var fixture = OpenSmall(clientBytes: 24 * MiB);
         var reader = fixture.Connect();
         reader.Run("SETRANGE long 1999999 x => 2000000", $"SETRANGE a {UnsentReplyBytes - 1} x => {UnsentReplyBytes}");
-        Connect(fixture, 48, "PING").ForEach(static stalled => stalled.Send("GET a\r\n"));
-        Await(fixture, () => fixture.Context.ClientMemory.Sockets.IsShort);
+
+        // The clients' kernels soon acknowledge about half of each reply, so a single burst would cause only a passing shortage.
+        for (var round = 0; !fixture.Context.ClientMemory.Sockets.IsShort; round++)
+        {
+            Assert.InRange(round, 0, 20);
+            Connect(fixture, 12, "PING").ForEach(static stalled => stalled.Send("GET a\r\n"));
+            Thread.Sleep(200);
+            fixture.Sweep();
+        }
 
         Assert.Equal(2_000_000, reader.Request("GET", "long").Bytes.Length);
     }
