@@ -44,8 +44,8 @@ public sealed class MemoryGateTests
     [InlineData("LUA|return redis.call('set', 'new', 1)", Refused, Waits, Refused, Waits)]
     [InlineData("LUA|return redis.call('del', 'hash')", "1", Waits, "1", Waits)]
     [InlineData("LUA|return redis.call('hgetex', 'hash', 'ex', 9, 'fields', 1, 'a')", "[1]", Waits, Hard, Waits)]
-    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('append', 'new', ('x'):rep(9999))", Refused, Waits, Refused, Waits)]
-    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('hset', 'hash', 'c', 3)", "1", Waits, "1", Waits)]
+    [InlineData("LUA|redis.call('hdel', 'hash', 'a') return redis.call('hset', 'hash', 'c', 3)", Refused, Waits, Refused, Waits)]
+    [InlineData("LUA|redis.call('del', 'filler') return redis.call('hset', 'hash', 'c', 3)", "1", Waits, "1", Waits)]
     [InlineData("EXEC|DEL hash|EVAL redis.call('set','new',1) 0", Refused, Waits, Refused, Waits)]
     [InlineData("HGETEX hash EX 9 FIELDS 1 a", "[1]", "[1]", Hard, Waits)]
     [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a", "[[1]]", "[[1]]", Hard, Waits)]
@@ -92,6 +92,26 @@ public sealed class MemoryGateTests
         Assert.InRange(_log.State.StoredBytes, Max + (Max / 40), Max + (Max / 30));
         Assert.Null(_log.Get($"key{key - 1}"));
         Assert.DoesNotContain("OOM", _log.Do(Acquire), StringComparison.Ordinal);
+    }
+
+    /// <summary>Each script adds less than it removes, but the lock that it removes was granted beyond the limit.</summary>
+    [Fact]
+    public void Scripts_cannot_turn_locks_into_other_data()
+    {
+        const long Max = 3_200_000;
+        const string Finish = "redis.call('del', KEYS[1]) return redis.call('set', KEYS[2], 'done')";
+        Set(_log, Limits(Max, dataBytes: Max, commandBytes: 6_000_000));
+        for (var key = 0; _log.Do("SET", $"key{key}", new string('x', 1000)) == "OK"; key++) Assert.InRange(key, 0, 5000);
+        var reply = "";
+
+        for (var job = 0; job < 5000 && !reply.StartsWith('-'); job++)
+        {
+            Assert.DoesNotContain("OOM", _log.Do(Acquire), StringComparison.Ordinal);
+            reply = _log.Do("EVAL", Finish, "2", Acquire[3], $"r{job}");
+        }
+
+        Assert.Contains(Refused, reply, StringComparison.Ordinal);
+        Assert.InRange(_log.State.StoredBytes, Max, Max + (Max / 30));
     }
 
     /// <summary>The data shrinks with each script, but its limit falls faster.</summary>
@@ -357,7 +377,7 @@ public sealed class MemoryGateTests
         switch (command.Split('|'))
         {
             case ["EXEC", .. var queued]: writer.Transaction([], queued); break;
-            case ["LUA", var script]: writer.Add("EVAL", script, "2", "new", "hash"); break;
+            case ["LUA", var script]: writer.Add("EVAL", script, "3", "new", "hash", "filler"); break;
             case ["LOCK"]: writer.Add(Acquire); break;
             default: writer.Add(command.Split(' ')); break;
         }

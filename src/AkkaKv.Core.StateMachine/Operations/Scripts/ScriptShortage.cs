@@ -17,16 +17,17 @@ internal sealed class ScriptShortage(ScriptContext context)
     /// <summary>True if a call has run that the shortage refuses outside a script.</summary>
     private bool _hasAdded;
 
-    private (long Data, long AlwaysResident) _overrunBefore;
-
     /// <summary>
     /// The error of a script that must be rolled back; otherwise null. Full disks have no margin, because no replicated figure tells how
     /// much a script adds to the files.
     /// </summary>
-    public string? RollbackError => _hasAdded && (_shortage == Shortage.Disk || HasOverrunGrown) ? _shortage!.ScriptError : null;
+    public string? RollbackError => _hasAdded && (_shortage == Shortage.Disk || IsBeyondMargin) ? _shortage!.ScriptError : null;
 
-    private bool HasOverrunGrown =>
-        MeasureOverrun() is var after && (after.Data > _overrunBefore.Data || after.AlwaysResident > _overrunBefore.AlwaysResident);
+    /// <summary>
+    /// Only the size after the script counts. Its growth would not bound that, because locks and indexes also grow outside scripts.
+    /// </summary>
+    private bool IsBeyondMargin =>
+        context.Apply?.Gate?.Use is { } use && (ExceedsMargin(use.Data, use.Heap) || ExceedsMargin(use.AlwaysResident, use.Heap));
 
     /// <summary>Begins a script that may write.</summary>
     /// <param name="flags">The script's or function's <see cref="FunctionFlags"/>.</param>
@@ -34,7 +35,6 @@ internal sealed class ScriptShortage(ScriptContext context)
     {
         _shortage = context.Apply is not { } log ? null : context.ValueLimit.Shortage ?? (log.IsFull ? Shortage.Memory : null);
         _admitsAllCalls = (flags & FunctionFlags.AllowOomBit) != 0;
-        if (_shortage == Shortage.Memory) _overrunBefore = MeasureOverrun();
     }
 
     public void End() => (_shortage, _hasAdded) = (null, false);
@@ -50,16 +50,7 @@ internal sealed class ScriptShortage(ScriptContext context)
         _hasAdded |= _shortage?.Refuses(operation) == true;
     }
 
-    /// <summary>
-    /// Returns the bytes by which each size exceeds its limit and its margin. A script can raise them without growing the data, because
-    /// large collections lower the limits. Half of the room below the hard limit stays for locks.
-    /// </summary>
-    private (long Data, long AlwaysResident) MeasureOverrun()
-    {
-        if (context.Apply?.Gate?.Use is not { } use) return default;
-        var marginMax = use.Heap.CommandBytes / 2;
-        return (Of(use.Data), Of(use.AlwaysResident));
-
-        long Of(Occupancy size) => size.Max == 0 ? 0 : Math.Max(0, size.Bytes - size.Max - Math.Min(size.Max / MarginDivisor, marginMax));
-    }
+    /// <summary>Half of the room below the hard limit stays for locks.</summary>
+    private static bool ExceedsMargin(Occupancy size, HeapLimit heap) =>
+        size.Max > 0 && size.Bytes > size.Max + Math.Min(size.Max / MarginDivisor, heap.CommandBytes / 2);
 }
