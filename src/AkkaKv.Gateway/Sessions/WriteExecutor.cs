@@ -53,9 +53,6 @@ internal sealed class WriteExecutor(
     private (TransactionQueue? Queue, int Bytes) _reservation;
     private bool _isBufferReserved;
 
-    /// <summary>The shortage when this batch began; null if its commands may add data.</summary>
-    private Shortage? _shortage;
-
     public WriteBatch Batch { get; } = batch;
 
     public bool IsEmpty => Batch.IsEmpty;
@@ -90,10 +87,8 @@ internal sealed class WriteExecutor(
             _isBufferReserved = true; // An invalid command leaves the array unused.
         }
 
-        if (Batch.IsEmpty)
-            _shortage = context.View.Status.Shortage;
-        Batch.Add(
-            operation, arguments, context.View.State.Features, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
+        var (features, shortage) = (context.View.State.Features, context.View.Status.Shortage);
+        Batch.Add(operation, arguments, features, shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
 

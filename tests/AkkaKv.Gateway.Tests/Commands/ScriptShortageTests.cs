@@ -51,6 +51,23 @@ public sealed class ScriptShortageTests
         Assert.Equal("0", client.Do("DBSIZE"));
     }
 
+    [Fact]
+    public void Script_after_a_transaction_in_one_pipeline_meets_the_current_shortage()
+    {
+        using var fixture = Full(FeatureLevel.Current, areDisksFull: true, library: null, out var client);
+
+        Assert.StartsWith("-MISCONF", AddAfterTransaction(), StringComparison.Ordinal);
+        Assert.StartsWith("-MISCONF", client.Do("SET", "other", "1"), StringComparison.Ordinal);
+        fixture.Replica.AreDisksFull = false;
+        Assert.Equal("1", AddAfterTransaction());
+
+        string AddAfterTransaction()
+        {
+            client.Send($"MULTI\r\nDEL other\r\nEXEC\r\nEVAL \"{Add}\" 2 waiting active\r\n");
+            return Enumerable.Range(0, 4).Select(_ => client.Read()).ToList()[^1].ToString();
+        }
+    }
+
     /// <summary>A script that only reads is not checked, and only a write counts as having added data.</summary>
     [Fact]
     public void Shortage_refuses_only_writes() => Assert.All(
