@@ -32,6 +32,16 @@ internal sealed class LogArchive(BackupSeries series, ClusterId cluster)
         return ranges;
     }
 
+    /// <summary>Returns the last entry, and the one after which no entry is missing; null if there is none at an index or later.</summary>
+    /// <exception cref="InvalidBackupException">The last segment is damaged.</exception>
+    public (LogIndex ContinuousAfter, LogPosition Last)? ReadEnd(LogIndex from)
+    {
+        var segments = ListFrom(from).FindAll(static name => !name.IsEmpty);
+        return Join(segments) is [.., var range]
+            ? (range.First.Previous, Read(segments.First(name => name.Last == range.Last)).Entries[^1].Position)
+            : null;
+    }
+
     /// <exception cref="InvalidBackupException">The segment is damaged.</exception>
     public ArchiveSegment Read(SegmentName name)
     {

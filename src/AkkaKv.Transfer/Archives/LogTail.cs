@@ -101,6 +101,10 @@ internal sealed class LogTail(ImmutableArray<ServerAddress> named, ClusterId? cl
         return true;
     }
 
+    /// <summary>Returns true if a server still has an entry, and has it from the same epoch.</summary>
+    public bool Has(LogPosition entry, CommittedPosition end) =>
+        entry.Index <= end.Index && Read(entry.Index.Previous, end) is { } own && EntryCodec.ReadPosition(own.Span) == entry;
+
     public void Dispose() => _rotation.Dispose();
 
     private static ServerAddress WithTimeout(ServerAddress server) => server with { ConnectTimeout = ConnectTimeout };

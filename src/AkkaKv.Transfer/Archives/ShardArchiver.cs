@@ -102,17 +102,20 @@ internal sealed class ShardArchiver(
     {
         Tail.MoveTo(LogIndex.Zero, epoch: null);
         var (end, backup) = (Tail.ReadEnd(), newest());
-        var start = backup is not null && end.First.Value == 1 ? LogIndex.Zero : end.Index;
+
+        // The last entry is read too, because only an entry tells which history the archive belongs to.
+        var latest = end.First <= end.Index ? end.Index.Previous : end.Index;
+        var start = backup is not null && end.First.Value == 1 ? LogIndex.Zero : latest;
         Tail.MoveTo(start, epoch: null);
         try
         {
             if (backup?.Find(cluster) is { } part)
-                start = Resume(part.Position, end.First);
+                start = Resume(part.Position);
         }
         catch (InvalidBackupException damage)
         {
             output.WriteLine($"{damage.Message} The archive continues with a new backup.");
-            Tail.MoveTo(start = end.Index, epoch: null);
+            Tail.MoveTo(start = latest, epoch: null);
         }
 
         _cut = Tail.Index;
@@ -120,41 +123,21 @@ internal sealed class ShardArchiver(
     }
 
     /// <summary>Moves to the end of the archive, and returns the entry after which that has no gap.</summary>
-    /// <param name="retained">The first entry that a server has.</param>
-    private LogIndex Resume(LogPosition backup, LogIndex retained)
+    private LogIndex Resume(LogPosition backup)
     {
         var archive = new LogArchive(series, cluster);
-        var segments = archive.ListFrom(backup.Index);
-        if (LogArchive.Join(segments) is not [.., var range] || range.Last == backup.Index)
+        if (archive.ReadEnd(from: backup.Index) is var (continuousAfter, last))
         {
-            Tail.MoveTo(backup.Index, backup.Epoch);
-            if (segments.Count == 0)
-                MoveBack(archive, retained, backup);
-            return backup.Index;
+            Tail.MoveTo(last.Index, last.Epoch);
+            return continuousAfter;
         }
 
-        var last = segments.Find(name => !name.IsEmpty && name.Last == range.Last);
-        Tail.MoveTo(range.Last, last is null ? null : archive.Read(last).Entries[^1].Epoch);
-        return range.First.Previous;
-    }
-
-    /// <summary>A backup can be stored before the log that leads to it. Moves to that log's end, if the servers continue it.</summary>
-    private void MoveBack(LogArchive archive, LogIndex retained, LogPosition backup)
-    {
-        if (archive.ListFrom(retained).Where(static name => !name.IsEmpty).MaxBy(static name => name.Last) is not { } last)
-            return;
-
-        // The servers must continue the backup in any case.
-        Tail.ReadEnd();
-        Tail.MoveTo(last.Last, archive.Read(last).Entries[^1].Epoch);
-        try
-        {
-            Tail.ReadEnd();
-        }
-        catch (InvalidDataException)
-        {
-            Tail.MoveTo(backup.Index, backup.Epoch);
-        }
+        // A backup can be stored before the log that leads to it. The servers must continue the backup in any case.
+        Tail.MoveTo(backup.Index, backup.Epoch);
+        var end = Tail.ReadEnd();
+        if (archive.ReadEnd(from: LogIndex.Zero) is var (_, earlier) && Tail.Has(earlier, end))
+            Tail.MoveTo(earlier.Index, earlier.Epoch);
+        return backup.Index;
     }
 
     private LogPosition Add(ReadOnlyMemory<byte> entries)

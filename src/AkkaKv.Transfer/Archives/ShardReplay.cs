@@ -84,7 +84,7 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
             foreach (var entry in segment.Entries)
             {
                 if (entry.Index == state.AppliedIndex && entry.Position != state.Applied)
-                    throw Unrecoverable($"{_archive}{name} has another entry {entry.Index} than the files before it.");
+                    throw Unrecoverable($"{_archive}{name} has another entry {entry.Index} than the backup or the files before it.");
                 if (entry.Index <= state.AppliedIndex)
                     continue;
                 var before = state.Shard;
@@ -108,9 +108,14 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     {
         try
         {
-            return name.Last == state.AppliedIndex ? new ArchiveSegment(cluster)
+            return name.IsEmpty && name.Last == state.AppliedIndex ? new ArchiveSegment(cluster)
                 : name.First <= state.AppliedIndex.Next ? _archive.Read(name)
                 : throw new InvalidBackupException($"{_archive} lacks the entries {state.AppliedIndex.Next} to {name.First.Previous}.");
+        }
+        catch (InvalidBackupException) when (name.Last == state.AppliedIndex)
+        {
+            // The segment could only have shown that the backup is of another history.
+            return new ArchiveSegment(cluster);
         }
         catch (InvalidBackupException damage)
         {

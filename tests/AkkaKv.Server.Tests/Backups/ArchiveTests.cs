@@ -77,12 +77,16 @@ public sealed class ArchiveTests : ProcessTestBase
         }
     }
 
-    [Fact]
-    public async Task Backup_that_is_ahead_of_the_archived_log_leaves_no_gap_before_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backup_that_is_ahead_of_the_archived_log_leaves_no_gap_before_it(bool hasArchivedAWrite)
     {
         var server = await StartServerAsync();
         var archiver = Follow(server);
         await archiver.WaitUntilStoredAsync();
+        if (hasArchivedAWrite)
+            await WriteAsync(server, "0");
         await archiver.StopAsync();
         var between = await WriteAsync(server, "1");
         await WriteAsync(server, "2");
@@ -99,49 +103,33 @@ public sealed class ArchiveTests : ProcessTestBase
     [HeavyFact]
     public async Task Log_of_an_older_copy_is_not_joined_to_the_archived_one()
     {
-        Prerequisite.RequireLinux("cp");
-        var server = await StartServerAsync();
-        await FollowAsync();
-        await RestartAsync(() => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
-        await WriteAsync(server, "abandoned");
-        await FollowAsync();
-        await RestartAsync(() =>
-        {
-            Directory.Delete(server.DataDirectory, recursive: true);
-            Directory.Move(Folder.At("copy"), server.DataDirectory);
-        });
+        var server = await StartOlderCopyAsync();
 
-        // The second history grows past the end of the archive.
         var time = "";
-        while (ReadIndex() < NameOf(Segments[^1]).Last.Value + 10)
+        while (IndexOf(server) < NameOf(Segments[^1]).Last.Value + 10)
             time = await WriteAsync(server, "second");
         await WriteAsync(server, "later");
         await RunAsync(["backup", Series, "--servers", server.Address]);
-        await FollowAsync();
+        await ArchiveOnceAsync(server);
 
         Assert.Contains("lacks the entries", Assert.Throws<InvalidBackupException>(() => Recover(time)).Message);
         Assert.Equal("later", Recover(until: null));
+    }
 
-        long ReadIndex()
-        {
-            using var client = server.Connect();
-            return client.Require("BACKUP", "POSITION").Items[1].Integer;
-        }
+    [HeavyTheory]
+    [InlineData(1, "is after the end of")]
+    [InlineData(2, "has another entry")]
+    public async Task Backup_of_an_older_copy_at_the_end_of_a_segment_is_not_joined_to_the_archive(int segmentFromEnd, string problem)
+    {
+        var server = await StartOlderCopyAsync();
+        var last = NameOf(Segments[^segmentFromEnd]).Last.Value;
+        while (IndexOf(server) < last)
+            await server.ExpectAsync("SET value second", "+OK");
+        var report = await RunAsync(["backup", Series, "--servers", server.Address]);
+        Prerequisite.Require(report.Contains($"entry {last},", StringComparison.Ordinal) ? null : $"it needs entry {last}: {report}");
 
-        async Task FollowAsync()
-        {
-            var archiver = Follow(server);
-            await archiver.WaitUntilStoredAsync();
-            await archiver.StopAsync();
-        }
-
-        async Task RestartAsync(Action whileStopped)
-        {
-            await server.StopCleanlyAsync();
-            whileStopped();
-            server.Start();
-            await server.WaitUntilReadyAsync();
-        }
+        await RunAsync(["backup", Series, "--follow", "--servers", server.Address], ExitCode.RuntimeFailure, "does not continue");
+        await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, problem);
     }
 
     [Fact]
@@ -370,6 +358,12 @@ public sealed class ArchiveTests : ProcessTestBase
         return $"{DateTimeOffset.FromUnixTimeMilliseconds(time):O}";
     }
 
+    private static long IndexOf(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        return client.Require("BACKUP", "POSITION").Items[1].Integer;
+    }
+
     private static SegmentName NameOf(string file) => SegmentName.TryParse(Path.GetFileName(file))!;
 
     private static string Read(ServerUnderTest server)
@@ -396,6 +390,43 @@ public sealed class ArchiveTests : ProcessTestBase
 
     private RunningArchiver Follow(ServerUnderTest server, ArchiveOptions? options = null) =>
         Own(new RunningArchiver(server, () => BackupLocation.Local(Series), options));
+
+    private async Task ArchiveOnceAsync(ServerUnderTest server)
+    {
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+    }
+
+    /// <summary>Archives writes of a server in several segments, and restarts it with a copy of its files from before them.</summary>
+    private async Task<ServerUnderTest> StartOlderCopyAsync()
+    {
+        Prerequisite.RequireLinux("cp");
+        var server = await StartServerAsync();
+        await ArchiveOnceAsync(server);
+        await RestartAsync(() => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
+        for (var i = 1; i <= 20; i++)
+        {
+            await WriteAsync(server, "abandoned");
+            if (i % 10 == 0)
+                await ArchiveOnceAsync(server);
+        }
+
+        await RestartAsync(() =>
+        {
+            Directory.Delete(server.DataDirectory, recursive: true);
+            Directory.Move(Folder.At("copy"), server.DataDirectory);
+        });
+        return server;
+
+        async Task RestartAsync(Action whileStopped)
+        {
+            await server.StopCleanlyAsync();
+            whileStopped();
+            server.Start();
+            await server.WaitUntilReadyAsync();
+        }
+    }
 
     private Task<string> RestoreAsync(ServerUnderTest server, string[] options, int exitCode, params string[] parts) =>
         RunAsync(["restore", Series, .. options, "--force", "--servers", server.Address], exitCode, parts);
