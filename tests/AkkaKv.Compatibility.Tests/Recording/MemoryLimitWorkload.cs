@@ -18,6 +18,7 @@ internal static class MemoryLimitWorkload
         client.Require("XGROUP", "CREATE", "limit:stream", "group", "0");
         ExceedTheMemoryOfACommand(client);
         Fill(client);
+        UseTheMarginOfScripts(client);
         ReachTheHardLimit(client);
         WaitForEviction(client);
         client.Require(["DEL", .. client.Require("KEYS", "limit:*").Items.Select(static key => key.Text)]);
@@ -46,6 +47,19 @@ internal static class MemoryLimitWorkload
             ["EVAL", "redis.call('HDEL', KEYS[1], 'b') return redis.call('APPEND', KEYS[2], 2)", "2", "limit:0", "limit:moved"],
             ["EVAL", "#!lua flags=allow-oom\nreturn redis.call('SET', KEYS[1], 1)", "1", "limit:allowed"],
             ["DEL", "limit:filter"], ["SET", "limit:accepted", "1"]);
+    }
+
+    /// <summary>The first scripts take the data beyond its limit, and the last ones are rolled back.</summary>
+    private static void UseTheMarginOfScripts(RawClient client)
+    {
+        const string Grow = "redis.call('DEL', KEYS[1]) return redis.call('SETRANGE', KEYS[1], 20000, 'x')";
+        string[] keys = [.. Enumerable.Range(0, 60).Select(static i => $"limit:margin:{i}")];
+        client.Require("BF.RESERVE", "limit:filter", "0.01", "10000000");
+        client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 50_000}");
+        Expect(client, "OOM command not allowed", [.. keys.Select(static key => new[] { "EVAL", Grow, "1", key })]);
+        if (client.Require(["DEL", "limit:filter", .. keys]).Integer < 10)
+            throw new InvalidOperationException("The scripts got no margin.");
+        client.Require("CONFIG", "SET", "maxmemory", "0");
     }
 
     /// <summary>Only one command can pass the limit, so it is the one that nearly reaches the hard limit.</summary>
