@@ -4,12 +4,7 @@ using AkkaKv.Compatibility.Tests.Upgrade;
 switch (args)
 {
     case ["record", var build, var fixtures, var name]:
-        TieringRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, TieringRecorder.Folder, $"{name}.zip"));
-        SeriesRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, SeriesRecorder.Folder, $"{name}.zip"));
-        MaintenanceRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Maintenance", $"{name}.zip"));
-        DeploymentRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Deployments", $"{name}.zip"));
-        FixtureRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, $"{name}.zip"));
-        return 0;
+        return await TestScope.RunProgramAsync("record", () => Task.Run(() => Record(new ServerBuild(build), fixtures, $"{name}.zip")));
     case ["record-odd", var build, var archive]:
         OddDataRecorder.Record(new ServerBuild(build), archive);
         return 0;
@@ -19,4 +14,13 @@ switch (args)
         Console.Error.WriteLine(
             "Usage: record BUILD-DIRECTORY FIXTURES-DIRECTORY NAME | record-odd BUILD-DIRECTORY ARCHIVE | upgrade BUILD-DIRECTORY");
         return 2;
+}
+
+static void Record(ServerBuild build, string fixtures, string archive)
+{
+    TieringRecorder.Record(build, Path.Combine(fixtures, TieringRecorder.Folder, archive));
+    SeriesRecorder.Record(build, Path.Combine(fixtures, SeriesRecorder.Folder, archive));
+    MaintenanceRecorder.Record(build, Path.Combine(fixtures, "Maintenance", archive));
+    DeploymentRecorder.Record(build, Path.Combine(fixtures, "Deployments", archive));
+    FixtureRecorder.Record(build, Path.Combine(fixtures, archive));
 }
