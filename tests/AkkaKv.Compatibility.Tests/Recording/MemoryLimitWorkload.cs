@@ -55,11 +55,12 @@ internal static class MemoryLimitWorkload
         const string Grow = "redis.call('DEL', KEYS[1]) return redis.call('SETRANGE', KEYS[1], 20000, 'x')";
         string[] keys = [.. Enumerable.Range(0, 60).Select(static i => $"limit:margin:{i}")];
         client.Require("BF.RESERVE", "limit:filter", "0.01", "10000000");
-        client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 50_000}");
+        var policy = client.Require("CONFIG", "GET", "maxmemory-policy").Items[1].Text;
+        client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 50_000}", "maxmemory-policy", "noeviction");
         Expect(client, "OOM command not allowed", [.. keys.Select(static key => new[] { "EVAL", Grow, "1", key })]);
         if (client.Require(["DEL", "limit:filter", .. keys]).Integer < 10)
             throw new InvalidOperationException("The scripts got no margin.");
-        client.Require("CONFIG", "SET", "maxmemory", "0");
+        client.Require("CONFIG", "SET", "maxmemory", "0", "maxmemory-policy", policy);
     }
 
     /// <summary>Only one command can pass the limit, so it is the one that nearly reaches the hard limit.</summary>
