@@ -11,7 +11,9 @@ public sealed class FullStoreScriptTests : ProcessTestBase
         var server = await StartServerAsync("max-value-size = 512MiB, log-segment-size = 16MiB");
         using var client = server.Connect();
         client.Require("SETRANGE", "source", $"{Limits.ValueBytesMax}", "x");
-        client.Require("CONFIG", "SET", "maxmemory", "32mb");
+
+        // The value alone exceeds this limit, and the store stays within the margin of scripts.
+        client.Require("CONFIG", "SET", "maxmemory", $"{Limits.ValueBytesMax}");
         await Wait.UntilAsync(() => server.Ask("INFO akkakv")!.Contains("write_refusal:memory_full", StringComparison.Ordinal));
 
         client.Require("EVAL", "return redis.call('SET', KEYS[2], redis.call('GETDEL', KEYS[1]))", "2", "source", "target");
