@@ -92,9 +92,7 @@ public sealed class ArchiveTests : ProcessTestBase
         await WriteAsync(server, "2");
         await RunAsync(["backup", Series, "--servers", server.Address]);
 
-        archiver = Follow(server);
-        await archiver.WaitUntilStoredAsync();
-        await archiver.StopAsync();
+        await ArchiveOnceAsync(server);
 
         Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
         await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
