@@ -73,8 +73,7 @@ internal sealed class ScriptCalls
     public void Begin(bool onlyReads, int flags = 0)
     {
         _onlyReads = onlyReads;
-        Shortage.End();
-        if (!onlyReads) Shortage.Begin(flags);
+        Shortage.Begin(onlyReads, flags);
         _nextKey = -1;
         IsResp3 = false;
         ReleaseBuffers();

@@ -29,15 +29,14 @@ internal sealed class ScriptShortage(ScriptContext context)
     private bool IsBeyondMargin =>
         context.Apply?.Gate?.Use is { } use && (ExceedsMargin(use.Data, use.Heap) || ExceedsMargin(use.AlwaysResident, use.Heap));
 
-    /// <summary>Begins a script that may write.</summary>
+    /// <param name="onlyReads">True if the script must not write.</param>
     /// <param name="flags">The script's or function's <see cref="FunctionFlags"/>.</param>
-    public void Begin(int flags)
+    public void Begin(bool onlyReads, int flags)
     {
-        _shortage = context.Apply is not { } log ? null : context.ValueLimit.Shortage ?? (log.IsFull ? Shortage.Memory : null);
+        _shortage = onlyReads || context.Apply is not { } log ? null : context.ValueLimit.Shortage ?? (log.IsFull ? Shortage.Memory : null);
         _admitsAllCalls = (flags & FunctionFlags.AllowOomBit) != 0;
+        _hasAdded = false;
     }
-
-    public void End() => (_shortage, _hasAdded) = (null, false);
 
     /// <summary>Returns the error if the call is refused; otherwise null.</summary>
     public string? Check(Operation operation) =>
