@@ -99,6 +99,40 @@ public sealed class ArchiveTests : ProcessTestBase
     }
 
     [HeavyFact]
+    public async Task Log_before_a_backup_is_taken_from_the_server_that_still_has_it()
+    {
+        var cluster = NewCluster(3);
+        await cluster.StartAllAsync();
+        await RestartAsync(cluster[1], () => cluster.Configure(SmallRetention));
+        await ArchiveOnceAsync(cluster[1]);
+        var between = await WriteAsync(cluster[1], "1");
+        DisplaceLog(cluster[1]);
+        await WriteAsync(cluster[1], "2");
+        await RunAsync(["backup", Series, "--servers", cluster[1].Address]);
+
+        await ArchiveOnceAsync(cluster[1]);
+
+        Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
+    }
+
+    [Fact]
+    public async Task Damaged_segment_that_ends_at_a_backup_is_not_needed()
+    {
+        var server = await StartServerAsync();
+        await ArchiveOnceAsync(server);
+        await WriteAsync(server, "1");
+        await RunAsync(["backup", Series, "--servers", server.Address]);
+        await WriteAsync(server, "2");
+        await ArchiveOnceAsync(server);
+
+        var last = BaseBackup.Read(BackupLocation.Local(Backups[^1])).Parts[0].Position.Index;
+        var name = NameOf(Segments[0]) with { Last = last };
+        File.WriteAllText(Path.Combine(Path.GetDirectoryName(Segments[0])!, $"{name}"), "damaged");
+
+        Assert.Equal("2", Recover(until: null));
+    }
+
+    [HeavyFact]
     public async Task Log_of_an_older_copy_is_not_joined_to_the_archived_one()
     {
         var server = await StartOlderCopyAsync();
@@ -161,13 +195,7 @@ public sealed class ArchiveTests : ProcessTestBase
         await archiver.StopAsync();
 
         // The server deletes its log although the archiver has not read it.
-        using (var client = server.Connect())
-        {
-            var next = client.Require("BACKUP", "POSITION").Items[1].Integer + 1;
-            while (client.Require("BACKUP", "POSITION").Items[5].Integer <= next)
-                client.Require("SET", "ballast", new string('x', 500_000));
-        }
-
+        DisplaceLog(server);
         var lost = await WriteAsync(server, "lost");
         await WriteAsync(server, "later");
         archiver = Follow(server);
@@ -274,20 +302,13 @@ public sealed class ArchiveTests : ProcessTestBase
     public async Task Store_that_was_set_back_to_older_files_does_not_continue_its_archive()
     {
         var server = await StartServerAsync();
-        await server.StopCleanlyAsync();
-        Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded);
-        server.Start();
-        await server.WaitUntilReadyAsync();
+        await CopyFilesAsync(server);
         var archiver = Follow(server);
         await archiver.WaitUntilStoredAsync();
         await WriteAsync(server, "archived");
         await archiver.WaitUntilStoredAsync();
-        await server.StopCleanlyAsync();
 
-        Directory.Delete(server.DataDirectory, recursive: true);
-        Directory.Move(Folder.At("copy"), server.DataDirectory);
-        server.Start();
-        await server.WaitUntilReadyAsync();
+        await SetBackAsync(server);
         await Assert.ThrowsAsync<IOException>(() => archiver.WaitForOutputAsync("never"));
         var last = NameOf(Segments[^1]).Last.Value;
         await AssertRefusedAsync();
@@ -362,6 +383,23 @@ public sealed class ArchiveTests : ProcessTestBase
         return client.Require("BACKUP", "POSITION").Items[1].Integer;
     }
 
+    /// <summary>Writes until a server with <see cref="SmallRetention"/> has deleted its next entry.</summary>
+    private static void DisplaceLog(ServerUnderTest server)
+    {
+        var next = IndexOf(server) + 1;
+        using var client = server.Connect();
+        while (client.Require("BACKUP", "POSITION").Items[5].Integer <= next)
+            client.Require("SET", "ballast", new string('x', 500_000));
+    }
+
+    private static async Task RestartAsync(ServerUnderTest server, Action whileStopped)
+    {
+        await server.StopCleanlyAsync();
+        whileStopped();
+        server.Start();
+        await server.WaitUntilReadyAsync();
+    }
+
     private static SegmentName NameOf(string file) => SegmentName.TryParse(Path.GetFileName(file))!;
 
     private static string Read(ServerUnderTest server)
@@ -399,10 +437,9 @@ public sealed class ArchiveTests : ProcessTestBase
     /// <summary>Archives writes of a server in several segments, and restarts it with a copy of its files from before them.</summary>
     private async Task<ServerUnderTest> StartOlderCopyAsync()
     {
-        Prerequisite.RequireLinux("cp");
         var server = await StartServerAsync();
         await ArchiveOnceAsync(server);
-        await RestartAsync(() => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
+        await CopyFilesAsync(server);
         for (var i = 1; i <= 20; i++)
         {
             await WriteAsync(server, "abandoned");
@@ -410,21 +447,22 @@ public sealed class ArchiveTests : ProcessTestBase
                 await ArchiveOnceAsync(server);
         }
 
-        await RestartAsync(() =>
-        {
-            Directory.Delete(server.DataDirectory, recursive: true);
-            Directory.Move(Folder.At("copy"), server.DataDirectory);
-        });
+        await SetBackAsync(server);
         return server;
-
-        async Task RestartAsync(Action whileStopped)
-        {
-            await server.StopCleanlyAsync();
-            whileStopped();
-            server.Start();
-            await server.WaitUntilReadyAsync();
-        }
     }
+
+    private Task CopyFilesAsync(ServerUnderTest server)
+    {
+        Prerequisite.RequireLinux("cp");
+        return RestartAsync(server, () => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
+    }
+
+    /// <summary>Restarts a server with the files of <see cref="CopyFilesAsync"/>.</summary>
+    private Task SetBackAsync(ServerUnderTest server) => RestartAsync(server, () =>
+    {
+        Directory.Delete(server.DataDirectory, recursive: true);
+        Directory.Move(Folder.At("copy"), server.DataDirectory);
+    });
 
     private Task<string> RestoreAsync(ServerUnderTest server, string[] options, int exitCode, params string[] parts) =>
         RunAsync(["restore", Series, .. options, "--force", "--servers", server.Address], exitCode, parts);
