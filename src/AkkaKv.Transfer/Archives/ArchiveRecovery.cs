@@ -85,7 +85,7 @@ internal sealed class ArchiveRecovery
             file.Dispose();
             throw new InvalidBackupException(
                 $"The archived log of shard {early.Last!.Id} ends at {TextFormat.Time(early.Until)}, long before that of another shard. "
-                + "Pass that time to --until, or pass `--until end` for the newest data of each shard.");
+                + "`restore` and `backup --from` take that time as --until, or `--until end` for the newest data of each shard.");
         }
 
         if (FindMismatch(long.MaxValue) is { } mismatch)
@@ -161,9 +161,10 @@ internal sealed class ArchiveRecovery
         }
     }
 
+    /// <summary>A removed shard has handed all its data over, and the end of its log may never have been archived.</summary>
     private void AddShardsKnownTo(ShardReplay known)
     {
-        foreach (var listing in known.Last?.Directory.Shards ?? [])
+        foreach (var listing in known.Last?.Directory.Shards.Where(static listing => !listing.IsRemoved) ?? [])
         {
             var isListed = _shards.Exists(shard => shard.Cluster == listing.Cluster);
             if (!isListed && !listing.MayBeReplacement && new ShardReplay(_backup, part: null, listing.Cluster, _output) is var added

@@ -24,7 +24,7 @@ internal sealed class LogTail(ImmutableArray<ServerAddress> named, ClusterId? cl
     /// <summary>How long a server's disk gets to store what the others have committed.</summary>
     private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long to wait for a failing server, if it alone may still have the next entry.</summary>
+    /// <summary>How long to wait without progress for a failing server, if it alone may still have an entry.</summary>
     private static readonly TimeSpan LastServerTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(5), MembersInterval = TimeSpan.FromSeconds(2);
@@ -97,13 +97,9 @@ internal sealed class LogTail(ImmutableArray<ServerAddress> named, ClusterId? cl
         if (Read(Index, end) is not { } entries)
             return false;
         var last = append(entries);
-        (Index, _epoch) = (last.Index, last.Epoch);
+        (Index, _epoch, _goneSince) = (last.Index, last.Epoch, null);
         return true;
     }
-
-    /// <summary>Returns true if a server still has an entry, and has it from the same epoch.</summary>
-    public bool Has(LogPosition entry, CommittedPosition end) =>
-        entry.Index <= end.Index && Read(entry.Index.Previous, end) is { } own && EntryCodec.ReadPosition(own.Span) == entry;
 
     public void Dispose() => _rotation.Dispose();
 
@@ -133,16 +129,13 @@ internal sealed class LogTail(ImmutableArray<ServerAddress> named, ClusterId? cl
         List<ServerFailure> failures = [];
         for (var round = 0; round < Rounds && failures.Count == 0; round++)
         {
-            if (!_rotation.TryEach(TryRead, out failures))
-                continue;
-            _goneSince = null;
-            return reply!.Bytes;
+            if (_rotation.TryEach(TryRead, out failures))
+                return reply!.Bytes;
         }
 
         var isGone = failures.Count < _rotation.All.Count;
         if (!isGone || (failures.Count > 0 && Stopwatch.GetElapsedTime(_goneSince ??= Stopwatch.GetTimestamp()) < LastServerTimeout))
             throw Unavailable(failures);
-        _goneSince = null;
         return null;
 
         bool TryRead()

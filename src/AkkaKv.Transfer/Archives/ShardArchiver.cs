@@ -115,7 +115,8 @@ internal sealed class ShardArchiver(
         catch (InvalidBackupException damage)
         {
             output.WriteLine($"{damage.Message} The archive continues with a new backup.");
-            Tail.MoveTo(start = latest, epoch: null);
+            Tail.MoveTo(latest, epoch: null);
+            start = end.Index;
         }
 
         _cut = Tail.Index;
@@ -132,10 +133,10 @@ internal sealed class ShardArchiver(
             return continuousAfter;
         }
 
-        // A backup can be stored before the log that leads to it. The servers must continue the backup in any case.
+        // A backup can be stored before the log that leads to it. The servers must then continue both.
         Tail.MoveTo(backup.Index, backup.Epoch);
-        var end = Tail.ReadEnd();
-        if (archive.ReadEnd(from: LogIndex.Zero) is var (_, earlier) && Tail.Has(earlier, end))
+        Tail.ReadEnd();
+        if (archive.ReadEnd(from: LogIndex.Zero) is var (_, earlier))
             Tail.MoveTo(earlier.Index, earlier.Epoch);
         return backup.Index;
     }

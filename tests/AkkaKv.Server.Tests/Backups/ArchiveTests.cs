@@ -1,30 +1,14 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Text;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
-using AkkaKv.Server.Tests.Transfer;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Backups;
 
-/// <summary>Continuous backup of one server process. <c>ArchiveJourney</c> has failing servers and shards.</summary>
-public sealed class ArchiveTests : ProcessTestBase
+/// <summary>Continuous backup of one store. <c>ArchiveJourney</c> has failing servers and shards.</summary>
+public sealed class ArchiveTests : ArchiveTestBase
 {
-    private const string SmallRetention = "snapshot-after = 1MiB, log-retention = 1MiB";
-
-    private string Series => Directory.CreateDirectory(Folder.At("series")).FullName + Path.DirectorySeparatorChar;
-
-    private List<string> Segments =>
-    [
-        .. Directory.GetFiles(Series, "*.log", SearchOption.AllDirectories).Where(static file => !NameOf(file).IsEmpty)
-            .Order(StringComparer.Ordinal),
-    ];
-
-    private List<string> Backups => [.. Directory.GetFiles(Series, "*.backup").Order(StringComparer.Ordinal)];
-
     [Fact]
     public async Task Every_time_is_recovered_across_a_pause_and_no_damage_is_passed_over()
     {
@@ -75,93 +59,6 @@ public sealed class ArchiveTests : ProcessTestBase
             Assert.Throws<InvalidBackupException>(() => Recover(times[3]));
             await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, problem, "has 1 problem");
         }
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Backup_that_is_ahead_of_the_archived_log_leaves_no_gap_before_it(bool hasArchivedAWrite)
-    {
-        var server = await StartServerAsync();
-        var archiver = Follow(server);
-        await archiver.WaitUntilStoredAsync();
-        if (hasArchivedAWrite)
-            await WriteAsync(server, "0");
-        await archiver.StopAsync();
-        var between = await WriteAsync(server, "1");
-        await WriteAsync(server, "2");
-        await RunAsync(["backup", Series, "--servers", server.Address]);
-
-        await ArchiveOnceAsync(server);
-
-        Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
-        await RunAsync(["backup", Series, "--check"], 0, "has no gap and no damage");
-    }
-
-    [HeavyFact]
-    public async Task Log_before_a_backup_is_taken_from_the_server_that_still_has_it()
-    {
-        var cluster = NewCluster(3);
-        await cluster.StartAllAsync();
-        await RestartAsync(cluster[1], () => cluster.Configure(SmallRetention));
-        await ArchiveOnceAsync(cluster[1]);
-        var between = await WriteAsync(cluster[1], "1");
-        DisplaceLog(cluster[1]);
-        await WriteAsync(cluster[1], "2");
-        await RunAsync(["backup", Series, "--servers", cluster[1].Address]);
-
-        await ArchiveOnceAsync(cluster[1]);
-
-        Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
-    }
-
-    [Fact]
-    public async Task Damaged_segment_that_ends_at_a_backup_is_not_needed()
-    {
-        var server = await StartServerAsync();
-        await ArchiveOnceAsync(server);
-        await WriteAsync(server, "1");
-        await RunAsync(["backup", Series, "--servers", server.Address]);
-        await WriteAsync(server, "2");
-        await ArchiveOnceAsync(server);
-
-        var last = BaseBackup.Read(BackupLocation.Local(Backups[^1])).Parts[0].Position.Index;
-        var name = NameOf(Segments[0]) with { Last = last };
-        File.WriteAllText(Path.Combine(Path.GetDirectoryName(Segments[0])!, $"{name}"), "damaged");
-
-        Assert.Equal("2", Recover(until: null));
-    }
-
-    [HeavyFact]
-    public async Task Log_of_an_older_copy_is_not_joined_to_the_archived_one()
-    {
-        var server = await StartOlderCopyAsync();
-
-        var time = "";
-        while (IndexOf(server) < NameOf(Segments[^1]).Last.Value + 10)
-            time = await WriteAsync(server, "second");
-        await WriteAsync(server, "later");
-        await RunAsync(["backup", Series, "--servers", server.Address]);
-        await ArchiveOnceAsync(server);
-
-        Assert.Contains("lacks the entries", Assert.Throws<InvalidBackupException>(() => Recover(time)).Message);
-        Assert.Equal("later", Recover(until: null));
-    }
-
-    [HeavyTheory]
-    [InlineData(1, "is after the end of")]
-    [InlineData(2, "has another entry")]
-    public async Task Backup_of_an_older_copy_at_the_end_of_a_segment_is_not_joined_to_the_archive(int segmentFromEnd, string problem)
-    {
-        var server = await StartOlderCopyAsync();
-        var last = NameOf(Segments[^segmentFromEnd]).Last.Value;
-        while (IndexOf(server) < last)
-            await server.ExpectAsync("SET value second", "+OK");
-        var report = await RunAsync(["backup", Series, "--servers", server.Address]);
-        Prerequisite.Require(report.Contains($"entry {last},", StringComparison.Ordinal) ? null : $"it needs entry {last}: {report}");
-
-        await RunAsync(["backup", Series, "--follow", "--servers", server.Address], ExitCode.RuntimeFailure, "does not continue");
-        await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, problem);
     }
 
     [Fact]
@@ -258,32 +155,6 @@ public sealed class ArchiveTests : ProcessTestBase
     }
 
     [HeavyFact]
-    public async Task Shard_that_joins_a_plain_store_is_archived_and_its_missing_log_is_noticed()
-    {
-        TransferStore first = Own(new TransferStore(isClusterMode: true)), second = Own(new TransferStore(isClusterMode: true));
-        await Task.WhenAll(first.WaitUntilReadyAsync(), second.WaitUntilReadyAsync());
-        var archiver = Follow(first.Server);
-        await archiver.WaitUntilStoredAsync();
-        await first.AddAsync(second);
-        Assert.Equal("OK", first.Call("SHARD REBALANCE"));
-        await first.WaitUntilSettledAsync(shards: 2);
-        await archiver.WaitForOutputAsync("of 2 shards");
-        await second.Server.ExpectAsync("SET a second", "+OK");
-        await archiver.WaitUntilStoredAsync();
-
-        second.Server.Kill();
-        var lostAt = first.Server.ReadTime();
-        await Wait.UntilAsync(() => first.Server.ReadTime() > lostAt + 11_000);
-        await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
-
-        await RunAsync(["backup", Series, "--list"], 0, "the shards change");
-        await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, "The archived log of shard 1 ends at", "has 1 problem");
-        await RunAsync(["backup", Folder.At("refused"), "--from", Series], ExitCode.RuntimeFailure, "--until end");
-        await RunAsync(["backup", Folder.At("newest"), "--from", Series, "--until", "end"]);
-        Assert.NotNull(BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8));
-    }
-
-    [HeavyFact]
     public async Task Archiver_that_was_given_one_server_continues_at_another()
     {
         var cluster = NewCluster(3);
@@ -296,29 +167,6 @@ public sealed class ArchiveTests : ProcessTestBase
         await archiver.StopAsync();
 
         Assert.Equal("later", Recover(until: null));
-    }
-
-    [HeavyFact]
-    public async Task Store_that_was_set_back_to_older_files_does_not_continue_its_archive()
-    {
-        var server = await StartServerAsync();
-        await CopyFilesAsync(server);
-        var archiver = Follow(server);
-        await archiver.WaitUntilStoredAsync();
-        await WriteAsync(server, "archived");
-        await archiver.WaitUntilStoredAsync();
-
-        await SetBackAsync(server);
-        await Assert.ThrowsAsync<IOException>(() => archiver.WaitForOutputAsync("never"));
-        var last = NameOf(Segments[^1]).Last.Value;
-        await AssertRefusedAsync();
-        for (var i = 0; i < last; i++)
-            await server.ExpectAsync("SET value forked", "+OK");
-        await AssertRefusedAsync();
-        Assert.Equal("archived", Recover(until: null));
-
-        Task AssertRefusedAsync() =>
-            RunAsync(["backup", Series, "--follow", "--servers", server.Address], ExitCode.RuntimeFailure, "does not continue");
     }
 
     /// <summary>The replay compares the server's checksums, which cover the result of every command.</summary>
@@ -368,101 +216,11 @@ public sealed class ArchiveTests : ProcessTestBase
     public Task Options_that_do_not_fit_are_refused(string command, string error) =>
         RunAsync([.. command.Split(' '), "--servers", $"127.0.0.1:{FreePorts.Take(1)[0]}"], exitCode: 2, error);
 
-    /// <summary>Returns a time at which the key has this value.</summary>
-    private static async Task<string> WriteAsync(ServerUnderTest server, string value)
-    {
-        await server.ExpectAsync($"SET value {value}", "+OK");
-        var time = server.ReadTime();
-        await Wait.UntilAsync(() => server.ReadTime() > time);
-        return $"{DateTimeOffset.FromUnixTimeMilliseconds(time):O}";
-    }
-
-    private static long IndexOf(ServerUnderTest server)
-    {
-        using var client = server.Connect();
-        return client.Require("BACKUP", "POSITION").Items[1].Integer;
-    }
-
-    /// <summary>Writes until a server with <see cref="SmallRetention"/> has deleted its next entry.</summary>
-    private static void DisplaceLog(ServerUnderTest server)
-    {
-        var next = IndexOf(server) + 1;
-        using var client = server.Connect();
-        while (client.Require("BACKUP", "POSITION").Items[5].Integer <= next)
-            client.Require("SET", "ballast", new string('x', 500_000));
-    }
-
-    private static async Task RestartAsync(ServerUnderTest server, Action whileStopped)
-    {
-        await server.StopCleanlyAsync();
-        whileStopped();
-        server.Start();
-        await server.WaitUntilReadyAsync();
-    }
-
-    private static SegmentName NameOf(string file) => SegmentName.TryParse(Path.GetFileName(file))!;
-
     private static string Read(ServerUnderTest server)
     {
         using var client = server.Connect();
         return client.Require("GET", "value").Text;
     }
-
-    private static string Recover(BackupLocation series, string? until)
-    {
-        // The stream alone must keep the result of a replay open.
-        using var content = Open(series, until);
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        byte[] value = [];
-        BackupFile.ReadItems("", content, (_, item, _) => value = item.Key.SequenceEqual("value"u8) ? item.Value.ToArray() : value);
-        return Encoding.ASCII.GetString(value);
-
-        [MethodImpl(MethodImplOptions.NoInlining)]
-        static Stream Open(BackupLocation series, string? until) => ArchiveRecovery.Resolve(series, until, TextWriter.Null).Open();
-    }
-
-    private string Recover(string? until) => Recover(BackupLocation.Local(Series), until);
-
-    private RunningArchiver Follow(ServerUnderTest server, ArchiveOptions? options = null) =>
-        Own(new RunningArchiver(server, () => BackupLocation.Local(Series), options));
-
-    private async Task ArchiveOnceAsync(ServerUnderTest server)
-    {
-        var archiver = Follow(server);
-        await archiver.WaitUntilStoredAsync();
-        await archiver.StopAsync();
-    }
-
-    /// <summary>Archives writes of a server in several segments, and restarts it with a copy of its files from before them.</summary>
-    private async Task<ServerUnderTest> StartOlderCopyAsync()
-    {
-        var server = await StartServerAsync();
-        await ArchiveOnceAsync(server);
-        await CopyFilesAsync(server);
-        for (var i = 1; i <= 20; i++)
-        {
-            await WriteAsync(server, "abandoned");
-            if (i % 10 == 0)
-                await ArchiveOnceAsync(server);
-        }
-
-        await SetBackAsync(server);
-        return server;
-    }
-
-    private Task CopyFilesAsync(ServerUnderTest server)
-    {
-        Prerequisite.RequireLinux("cp");
-        return RestartAsync(server, () => Assert.True(ChildProcess.TryRun("cp", "-a", server.DataDirectory, Folder.At("copy")).Succeeded));
-    }
-
-    /// <summary>Restarts a server with the files of <see cref="CopyFilesAsync"/>.</summary>
-    private Task SetBackAsync(ServerUnderTest server) => RestartAsync(server, () =>
-    {
-        Directory.Delete(server.DataDirectory, recursive: true);
-        Directory.Move(Folder.At("copy"), server.DataDirectory);
-    });
 
     private Task<string> RestoreAsync(ServerUnderTest server, string[] options, int exitCode, params string[] parts) =>
         RunAsync(["restore", Series, .. options, "--force", "--servers", server.Address], exitCode, parts);
