@@ -25,6 +25,7 @@ internal sealed class BaseModule : Module
         new Eval(), new EvalRo(), new EvalSha(), new EvalShaRo(), new FCall(), new FCallRo(), new FunctionDelete(), new FunctionDump(),
         new FunctionFlush(), new FunctionList(), new FunctionLoad(), new FunctionRestore(), new FunctionStats(), new ScriptExists(),
         new ScriptFlush(), new ScriptInContext(), new ScriptLimit(), new ScriptLoad(), new ScriptOnAnyKeys(), new ScriptShow(),
+        new CachedScriptLoad(),
 
         // Shards
         new ShardAbandon(), new ShardAbort(), new ShardAdd(), new ShardAppend(), new ShardCancel(), new ShardConfigure(), new ShardCreate(),

@@ -122,6 +122,8 @@ internal sealed class WriteBatch(
     public void Add(
         Operation operation, RequestArguments arguments, Features features, Shortage? shortage, int database, bool isSuppressed, User user)
     {
+        if (shortage is not null)
+            operation = CachedScriptLoad.InPlaceOf(operation, features);
         var settings = limits.Current;
         var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, features);
         if (shortage?.Refuses(operation) == true)

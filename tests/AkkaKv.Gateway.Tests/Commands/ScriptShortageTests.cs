@@ -68,6 +68,30 @@ public sealed class ScriptShortageTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Script_that_deletes_can_be_loaded_and_takes_bounded_memory(bool areDisksFull)
+    {
+        using var fixture = Full(FeatureLevel.Current, areDisksFull, library: null, out var client);
+        for (var i = 0; i < 2 * Limits.RecentScriptsMax; i++)
+            client.Require("SCRIPT", "LOAD", $"return {i}");
+
+        var id = client.Require("SCRIPT", "LOAD", "return redis.call('DEL', KEYS[1])").Text;
+
+        Assert.Equal("1", client.Do("EVALSHA", id, "1", "waiting"));
+        Assert.Equal(Limits.RecentScriptsMax, client.Info("memory", "number_of_cached_scripts"));
+        Assert.StartsWith("-ERR Error compiling", client.Do("SCRIPT", "LOAD", "return ("), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Level_7_loads_no_script()
+    {
+        using var fixture = Full(FeatureLevel.V7, areDisksFull: false, library: null, out var client);
+
+        Assert.StartsWith("-OOM", client.Do("SCRIPT", "LOAD", "return 1"), StringComparison.Ordinal);
+    }
+
     /// <summary>A script that only reads is not checked, and only a write counts as having added data.</summary>
     [Fact]
     public void Shortage_refuses_only_writes() => Assert.All(

@@ -185,6 +185,9 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         string[] keys = [random.Next(4) > 0 ? $"{Keys.Length}" : "0", .. Keys];
         switch (random.Next(12))
         {
+            case 0 when number % 2 == 0 && _server!.Replica!.State.Level >= OperationTable.Get<CachedScriptLoad>().Level:
+                to.Add("CACHEDSCRIPTLOAD", "LOAD", program);
+                break;
             case 0:
                 to.Add("SCRIPT", "LOAD", program);
                 break;

@@ -92,7 +92,7 @@ internal static class OneOfEach
         "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 key value", "EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0",
         "SCRIPTONANYKEYS \u00BE\u0005\u0002\treturn(1)\u00010",
         "SCRIPTINCONTEXT \u00BE\u0005\u0002\treturn(1)\u00010 joe rules \u0002\u0001\u0001",
-        "SCRIPT LIMIT SHORT", "QUEUEDPUBLISH channel message 0 2",
+        "SCRIPT LIMIT SHORT", "QUEUEDPUBLISH channel message 0 2", "CACHEDSCRIPTLOAD load return(1)",
         "STAGE BEGIN 7 REPLACE", "STAGE APPEND 7 0 bytes", "STAGE COMMIT 7 5 0 HOLD", "STAGE RENEW 7", "STAGE END 7", "EXPIRESTAGING",
         "LARGECOMMAND 1000000000 100000000", "UPLOADCHUNK 1 10 100000000 0 bytes", "UPLOADCOMMIT 1 10 0 1 1 0 1000000000 100000000 key",
         $"SHARD CREATE {Listing}", $"SHARD ADD {Listing}", $"SHARD JOIN 1 {Directory}", $"SHARD DESCRIBE {Listing}",

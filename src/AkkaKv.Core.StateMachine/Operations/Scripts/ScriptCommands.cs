@@ -22,6 +22,31 @@ internal sealed class ScriptLoad() : Operation(
     }
 }
 
+/// <summary>
+/// The logged form of SCRIPT LOAD during a <see cref="Shortage"/>. Clients must be able to load a script that deletes or releases a lock,
+/// and the cache of EVAL has a bound of its own.
+/// </summary>
+internal sealed class CachedScriptLoad() : Operation(
+    381, "scripting", "CACHEDSCRIPTLOAD subcommand script", "Caches a script as EVAL does, and returns its SHA-1.",
+    CommandFlags.Write | CommandFlags.Composed, KeySpec.None)
+{
+    public override int Level => FeatureLevel.V8;
+
+    /// <summary>Returns what is logged for a client's command during a shortage. The arguments stay as they are.</summary>
+    public static Operation InPlaceOf(Operation operation, Features features) =>
+        operation is ScriptLoad && features.KeepsScriptsWhole ? OperationTable.Get<CachedScriptLoad>() : operation;
+
+    internal override string? CheckAt(Features features, RequestArguments arguments) =>
+        ScriptOperation.CheckSourceLength(arguments[2].Length, features);
+
+    internal override void Run(ref Execution x)
+    {
+        if (x.Log.Databases.Scripts.Compiled.Open(ref x, x[2]) is not { } script) return;
+        x.CacheScript(script.Id, x[2]);
+        x.Reply.Bulk(script.Id.ToString());
+    }
+}
+
 internal sealed class ScriptExists() : Operation(
     357, "scripting", "SCRIPT|EXISTS sha1 [sha1 ...]", "Reports which scripts are cached.",
     CommandFlags.ReadOnly | CommandFlags.NoScript, KeySpec.WholeStore)
