@@ -47,9 +47,11 @@ internal abstract class JsonCommand(int code, string line, string summary, Comma
     }
 
     /// <summary>Stores a document unless the budget is exhausted. Nothing may be charged or fail afterwards.</summary>
-    protected static void Store(ref Execution x, scoped in WriteTarget target, JsonTree document)
+    /// <param name="allocatedBytes">The document's part of the budget's memory; null for all of it.</param>
+    protected static void Store(ref Execution x, scoped in WriteTarget target, JsonTree document, long? allocatedBytes = null)
     {
-        if (!document.Budget.IsExhausted) x.Write(target, document, elements: 1, Limits.ElementWriteBytes + document.Budget.MemoryBytes);
+        if (document.Budget.IsExhausted) return;
+        x.Write(target, document, elements: 1, Limits.ElementWriteBytes + (allocatedBytes ?? document.Budget.MemoryBytes));
     }
 
     /// <summary>Applies an editor's changes, if it has any, and stores the result. Returns the error reply, or null.</summary>

@@ -134,20 +134,25 @@ internal sealed class JsonMSet() : JsonPutCommand(
 
     protected override string? Run(ref Execution x, WorkBudget budget)
     {
-        var documents = new OrderedDictionary<string, JsonTree>(StringComparer.Ordinal);
+        var documents = new OrderedDictionary<string, (JsonTree Tree, long AllocatedBytes)>(StringComparer.Ordinal);
         for (var i = 1; i < x.Count && budget.Visit(KeyCost) && budget.Allocate(2L * x[i].Length) && budget.Hold(KeyBytes); i += 3)
         {
-            var key = BoundedText.KeyOf(x[i]);
+            var (key, before) = (BoundedText.KeyOf(x[i]), budget.MemoryBytes);
             var error = Parse(x, i + 1, budget, out var path, out var value);
             if (!documents.TryGetValue(key, out var document))
-                error ??= Open(path.IsRoot ? x.Peek(x[i]) : x.Find(x[i]), path, budget, out document);
+                error ??= Open(path.IsRoot ? x.Peek(x[i]) : x.Find(x[i]), path, budget, out document.Tree);
             if (error is not null) return error;
-            if (Put(x, ref document, path, value, SetCondition.Always, out var isDone) is { } failure) return failure;
+            if (Put(x, ref document.Tree, path, value, SetCondition.Always, out var isDone) is { } failure) return failure;
             if (!isDone) return JsonErrors.Missing(path);
-            documents[key] = document;
+            documents[key] = (document.Tree, document.AllocatedBytes + budget.MemoryBytes - before);
         }
 
-        foreach (var (key, document) in documents) Store(ref x, x.LookupForWrite(Encoding.Latin1.GetBytes(key), ItemAccess.View), document);
+        foreach (var (key, (tree, allocatedBytes)) in documents)
+        {
+            var target = x.LookupForWrite(Encoding.Latin1.GetBytes(key), ItemAccess.View);
+            Store(ref x, target, tree, x.Features.ChargesAllWork ? allocatedBytes : null);
+        }
+
         x.Reply.Ok();
         return null;
     }

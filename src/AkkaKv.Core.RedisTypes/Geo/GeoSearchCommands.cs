@@ -123,6 +123,7 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
         {
             bytes = matches.Sum(match => (long)set.ScoreIndex.Order.At(match.Rank).Key.Length);
             if (!x.Budget.TryChargeElements(bytes / Limits.ElementBytes)) return;
+            if (!x.Budget.TryFit((ScoreIndex.Trees * bytes) + ScoreIndexEdit.BytesOf(matches.Count, bytes))) return;
         }
 
         // The edit holds each member twice in buffers that double, and then the new set holds it twice.
