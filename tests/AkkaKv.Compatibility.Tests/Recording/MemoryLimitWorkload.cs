@@ -58,7 +58,11 @@ internal static class MemoryLimitWorkload
         var policy = client.Require("CONFIG", "GET", "maxmemory-policy").Items[1].Text;
         client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 50_000}", "maxmemory-policy", "noeviction");
         Expect(client, "OOM command not allowed", [.. keys.Select(static key => new[] { "EVAL", Grow, "1", key })]);
-        client.Require("EVALSHA", client.Require("SCRIPT", "LOAD", "return 'in a full store'").Text, "0");
+
+        // SCRIPT LOAD is refused until the gateway has learned of the shortage.
+        string[] load = ["SCRIPT", "LOAD", "return 'in a full store'"];
+        SpinWait.SpinUntil(() => !client.Request(load).IsError, Wait.Timeout);
+        client.Require("EVALSHA", client.Require(load).Text, "0");
         if (client.Require(["DEL", "limit:filter", .. keys]).Integer < 10)
             throw new InvalidOperationException("The scripts got no margin.");
         client.Require("CONFIG", "SET", "maxmemory", "0", "maxmemory-policy", policy);
