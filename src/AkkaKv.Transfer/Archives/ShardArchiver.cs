@@ -133,7 +133,7 @@ internal sealed class ShardArchiver(
             return continuousAfter;
         }
 
-        // A backup can be stored before the log that leads to it. The servers must then continue both.
+        // A backup can be stored before the log that leads to it. The servers must then continue both, which ReadEnd checks.
         Tail.MoveTo(backup.Index, backup.Epoch);
         Tail.ReadEnd();
         if (archive.ReadEnd(from: LogIndex.Zero) is var (_, earlier))
