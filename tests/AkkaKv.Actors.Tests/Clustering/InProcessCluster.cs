@@ -93,6 +93,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
         /// <summary>The default outlasts the pauses of a loaded machine. A failover and a replaced disk wait this long.</summary>
         public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(10);
 
+        public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(50);
+
         /// <summary>Akka.NET settings beside the shipped ones.</summary>
         public string Hocon { get; set; } = "";
 
@@ -194,6 +196,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 Roster = Roster.Configured(servers._addresses.Length),
                 Configuration = 7,
                 Lease = Lease,
+                HeartbeatInterval = HeartbeatInterval,
                 LeaderSilence = Wait.Timeout,
                 RequestTimeout = Wait.Timeout,
                 TransferTimeout = TransferTimeout,

@@ -16,28 +16,35 @@ namespace AkkaKv.Actors.Tests.Replication;
 [Collection(nameof(EntryCostTests))]
 public sealed class EntryCostTests(ITestOutputHelper output)
 {
-    private const int Writes = 100;
+    private const int Writes = 100, AttemptsMax = 10 * Writes;
     private const int MessagesMax = 14, DecodesMax = 7;
 
-    private static int _messages;
+    private static int _messages, _ticks;
 
     [Fact]
     public async Task Lone_write_at_a_follower_takes_no_more_messages_and_decodes_than_its_budget()
     {
         var mailbox = $"{ReplicationThread.Dispatcher}.mailbox-type = \"{typeof(CountingMailbox).AssemblyQualifiedName}\"";
-        await using var cluster = await InProcessCluster.StartedAsync(3, server => server.Hocon = mailbox);
+
+        // On a busy machine, most writes would include a heartbeat of the default interval.
+        await using var cluster = await InProcessCluster.StartedAsync(
+            3, server => (server.Hocon, server.HeartbeatInterval) = (mailbox, TimeSpan.FromSeconds(1)));
         var leader = await cluster.LeaderAsync();
         var follower = cluster.All.First(server => server != leader);
         var (messages, decodes) = (new int[Writes], new long[Writes]);
 
-        for (var i = 0; i < Writes; i++)
+        // A write that a busy machine delays until a timer fires is repeated.
+        for (int i = 0, attempts = 0; i < Writes; attempts++)
         {
-            var before = (Messages: Volatile.Read(ref _messages), Decodes: DecodeCounter.Count);
+            Assert.True(attempts < AttemptsMax, "A timer fires during nearly every write.");
+            var before = (Messages: Volatile.Read(ref _messages), Decodes: DecodeCounter.Count, Ticks: Volatile.Read(ref _ticks));
             await follower.PutAsync("key", "value");
             (messages[i], decodes[i]) = (Volatile.Read(ref _messages) - before.Messages, DecodeCounter.Count - before.Decodes);
+            if (Volatile.Read(ref _ticks) == before.Ticks)
+                i++;
         }
 
-        // Heartbeats and timers add to some writes, and the last message of one may count for the next.
+        // The last message of one write may count for the next.
         var median = (Messages: messages.Order().ElementAt(Writes / 2), Decodes: decodes.Order().ElementAt(Writes / 2));
         output.WriteLine($"{median}");
         Assert.InRange(median.Messages, 1, MessagesMax);
@@ -56,6 +63,8 @@ public sealed class EntryCostTests(ITestOutputHelper output)
             var hasMessage = TryDequeue(out envelope);
             if (hasMessage)
                 Interlocked.Increment(ref _messages);
+            if (envelope.Message?.GetType().Name == "Tick") // The type is not accessible.
+                Interlocked.Increment(ref _ticks);
             return hasMessage;
         }
     }
