@@ -60,19 +60,16 @@ public sealed class DataHeapTests(ITestOutputHelper output)
     [MethodImpl(MethodImplOptions.NoInlining)] // The state must not outlive the call.
     private static (long Estimate, long Kept, byte[] Snapshot) Create(string history)
     {
+        // Building a long list leaves arrays in a shared pool, which are not the state's.
+        var commands = history.Split(" | ").SelectMany(static step => new ChargeCase("", step).Expand(static key => key)).ToList();
         var log = TestLog.AtLevel(FeatureLevel.Current);
         var probe = new HeapProbe();
-        foreach (var step in history.Split(" | ")) Run(log, step);
+        foreach (var command in commands) Assert.DoesNotMatch("^[-(]", log.RunEvenIfLarge(writer => writer.Add(command)));
         log.Do("DEL", "absent"); // The test and the session both keep the last reply.
         log.State.ReleaseDeletedData();
-        return (log.State.MemoryBytes, probe.KeptBytes, TestStorage.Encode(log.State));
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)] // Nor must the commands.
-    private static void Run(TestLog log, string step)
-    {
-        foreach (var command in new ChargeCase("", step).Expand(static key => key))
-            Assert.DoesNotMatch("^[-(]", log.RunEvenIfLarge(writer => writer.Add(command)));
+        var kept = probe.KeptBytes;
+        GC.KeepAlive(commands);
+        return (log.State.MemoryBytes, kept, TestStorage.Encode(log.State));
     }
 
     private static long PeakOfLoading(byte[] snapshot)
