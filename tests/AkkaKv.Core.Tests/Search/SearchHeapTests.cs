@@ -16,6 +16,12 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
     /// <summary>The live heap may be this many times the count. Once all work is done, the count may not be larger by more.</summary>
     private const double Factor = 1.25;
 
+    /// <summary>
+    /// How much larger the count of a new index of long terms may be. It assumes a copy of the term for 32 postings, and a build fills
+    /// blocks of 48. Those copies are about half of the count.
+    /// </summary>
+    private const double LongTermFactor = 1.3;
+
     /// <summary>The noise of the measurement.</summary>
     private const int NoiseBytes = 150_000;
 
@@ -59,7 +65,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
         server.Run([Create(kind, "i", "k")]);
         for (var step = 0; step < 20; step++) server.Store.Log.State.Indexes.Step(mayBuild: true);
         server.Check("building", settles: false);
-        server.Check("built");
+        server.Check("built", overcountMax: kind == "long tag" ? LongTermFactor : Factor);
 
         var query = server.Store.Begin(SearchStore.Split("FT.SEARCH i * LIMIT 0 0"));
         server.Run(keys.Where(static key => key % 3 == 0).Select(key => Write(kind, $"k{key}", key + keys.Count)));
@@ -160,7 +166,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
                 all with { Live = all.Live - rest.Live, Counted = all.Counted - rest.Counted }).ToList();
             foreach (var stage in stages) output.WriteLine($"{stage.Name}: {stage.Live:N0} bytes live, {stage.Counted:N0} counted");
             var wrong = stages.FindAll(static stage => stage.Live > (Factor * stage.Counted) + NoiseBytes
-                || (stage.IsSettled && stage.Counted > (Factor * stage.Live) + NoiseBytes));
+                || (stage.IsSettled && stage.Counted > (stage.OvercountMax * stage.Live) + NoiseBytes));
             if (attempt == Attempts) Assert.Empty(wrong);
             if (wrong.Count == 0) return;
         }
@@ -189,7 +195,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
         return GC.GetTotalMemory(forceFullCollection: false);
     }
 
-    private sealed record Stage(string Name, bool IsSettled, long Live, long Counted);
+    private sealed record Stage(string Name, bool IsSettled, long Live, long Counted, double OvercountMax);
 
     private sealed class MeasuredServer
     {
@@ -219,7 +225,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
         }
 
         /// <param name="settles">False to measure in the middle of the work.</param>
-        public void Check(string stage, bool settles = true)
+        public void Check(string stage, bool settles = true, double overcountMax = Factor)
         {
             var state = Store.Log.State;
             if (settles) Store.Settle();
@@ -235,7 +241,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
             state.Indexes.Workspace.Pages.Clear();
             var counted = state.MemoryBytes + _heap.UsedOf(HeapShare.Indexing) + _heap.UsedOf(HeapShare.OldVersions);
             var saved = _disk.Files.Values.Sum(static file => (long)file.Length);
-            Stages.Add(new Stage(stage, settles, LiveBytes() - saved, counted));
+            Stages.Add(new Stage(stage, settles, LiveBytes() - saved, counted, overcountMax));
         }
     }
 }
