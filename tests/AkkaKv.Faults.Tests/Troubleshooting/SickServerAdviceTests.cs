@@ -47,10 +47,14 @@ public sealed class SickServerAdviceTests
         await Wait.UntilAsync(() => FindSnapshot() is not null && server.Disk.HasDelayedSync, "the snapshot is written");
         FileDamage.FlipBit(FindSnapshot()!, part: 0.5, bit: 1);
         server.Disk.Heal();
+        await Wait.UntilAsync(() => server.LogLinesWith("did not read back").Length > 0, "the damage is found");
+
+        // The next attempt follows within seconds, and would end the condition.
+        server.Disk.Hang();
         await person.ExpectAdviceAsync("No data is lost. Its log has the reason", server, onPage: "\"snapshotUnreadable\":true");
-        Assert.NotEmpty(server.LogLinesWith("did not read back"));
 
         server.Kill();
+        server.Disk.Heal();
         server.Start();
         await person.ExpectIntactAsync(server);
 
