@@ -200,6 +200,9 @@ public class SlowClientTests : TransportTestBase
         var text = new string('v', 10_000);
         for (var i = 0; i < 2_400; i++)
             client.Send($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n");
+
+        // The server's socket can hold much of the pipeline. Reading at once could then end the shortage without an eviction.
+        AwaitStatistic(fixture.Connect(), "evicted_clients:1");
         for (var i = 0; i < 2_400; i++)
             client.Expect($"$10000\r\n{text}\r\n");
         AwaitStatistic(client, "evicted_clients:1");
