@@ -54,23 +54,30 @@ internal sealed class FaultyProxy : IDisposable
         client.NoDelay = true;
         await server.ConnectAsync(IPAddress.Loopback, serverPort);
         Interlocked.Increment(ref _connections);
-        await Task.WhenAny(CopyAsync(client, server, isReply: false), CopyAsync(server, client, isReply: true), _killed.Task);
+        Task requests = CopyAsync(client, server, isReply: false), replies = CopyAsync(server, client, isReply: true);
+
+        // Closing a socket with unread input resets the connection, which can destroy the last reply.
+        if (await Task.WhenAny(requests, replies, _killed.Task) == replies && replies.IsCompletedSuccessfully)
+            await Task.WhenAny(requests, _killed.Task);
         Interlocked.Decrement(ref _connections);
     }
 
     private async Task CopyAsync(TcpClient from, TcpClient to, bool isReply)
     {
         var buffer = new byte[16 * 1024];
-        while (await from.GetStream().ReadAsync(buffer) is > 0 and var length)
+        var (input, output) = (from.GetStream(), to.GetStream());
+        while (await input.ReadAsync(buffer) is > 0 and var length)
         {
             await (_thawed?.Task ?? Task.CompletedTask);
             if (isReply && _dropsNextReply)
             {
                 _dropsNextReply = false;
-                return;
+                throw new IOException("The reply is dropped.");
             }
 
-            await to.GetStream().WriteAsync(buffer.AsMemory(0, length));
+            await output.WriteAsync(buffer.AsMemory(0, length));
         }
+
+        to.Client.Shutdown(SocketShutdown.Send);
     }
 }
