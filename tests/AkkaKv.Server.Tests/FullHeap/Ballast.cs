@@ -36,10 +36,14 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
             select $"XREADGROUP GROUP g{name} worker COUNT 1000 STREAMS stream >".Split(' '),
     };
 
-    /// <summary>With tiering, a hundred lists that may be cold exceed the memory of a script, so each call changes one.</summary>
+    /// <summary>
+    /// With tiering, a hundred lists that may be cold exceed the memory of a script, so each call changes one. What cannot be cold may take
+    /// only three quarters of the limit, and the large collections of the cases need a part of that.
+    /// </summary>
     public static Ballast TieredCollections { get; } = Collections with
     {
         Item = Collections.Item.Replace("'list' .. i % 100", "'list' .. math.floor(i / 500) % 100", StringComparison.Ordinal),
+        Share = 0.5,
     };
 
     public static Ballast Events { get; } = new("small documents", "redis.call('HSET', 'k' .. i, 'kind', 'a')", 2000)
@@ -89,6 +93,9 @@ internal sealed record Ballast(string Name, string Item, int ItemsPerCall)
 
     /// <summary>Indexes exist only in database 0, which the cases of the commands empty.</summary>
     public int Database { get; init; } = 9;
+
+    /// <summary>The part of the store's limit that it fills.</summary>
+    public double Share { get; init; } = 0.75;
 
     public string[] Setup { get; init; } = [];
 

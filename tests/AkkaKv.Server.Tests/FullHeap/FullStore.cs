@@ -62,7 +62,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
         if (_ballast is not null) await FillAsync(_ballast);
     }
 
-    /// <summary>Fills three quarters of the store with a ballast, and the rest with padding.</summary>
+    /// <summary>Fills a share of the store with a ballast, and the rest with padding.</summary>
     public async Task FillAsync(Ballast ballast)
     {
         _ballast = ballast;
@@ -72,7 +72,7 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, bool isT
 
         // With tiering, short values fill the store at that size, and removing padding makes no room beside them. A cache evicts sooner.
         var gapBytes = isTiered ? 4 * GapBytes : 0;
-        while (UsedOf(client) < (LimitOf(client) * 3 / 4) - gapBytes && client.Info("stats", "evicted_keys") == evicted)
+        while (UsedOf(client) < (LimitOf(client) * ballast.Share) - gapBytes && client.Info("stats", "evicted_keys") == evicted)
         {
             var calls = Enumerable.Range(0, 10).Select(call => ballast.Call(ballast.Item, Items + (call * ballast.ItemsPerCall))).ToList();
             var errors = Array.FindAll(client.Pipeline(calls), static reply => reply.IsError);
