@@ -75,6 +75,7 @@ public sealed class ScenarioTests
             (CommandMemoryScenarios.ScriptsMoveJobsInAFullStore, CommandMemoryScenarios.Plan, "R18"),
         ["a document is indexed with its server's own memory"] =
             (CommandMemoryScenarios.DocumentNeedsTooMuchMemory, CommandMemoryScenarios.Plan, "R18"),
+        ["a compiled script counts as cached"] = (ScriptScenarios.FlushedScriptIsCachedAgain, ScriptScenarios.Plan, "R18"),
         ["resident values evict cold keys"] = (TieringScenarios.ResidentValuesFillTheMemory, TieringScenarios.Plan, "R38: cold keys"),
         ["any server switches tiering"] = (TieringScenarios.MemberReturnsWithoutTiering, TieringScenarios.Plan, "R38: keys were evicted"),
         ["an entry does not wait for a repair"] = (
@@ -259,6 +260,9 @@ public sealed class ScenarioTests
     [InlineData("a full store refuses each call of a script")]
     [InlineData("a document is indexed with its server's own memory")]
     public void Memory_limit_that_differs_between_replicas_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Load_that_depends_on_what_a_server_has_compiled_is_caught() => AssertCaught("a compiled script counts as cached");
 
     [Fact]
     public void Old_versions_beyond_their_share_are_caught() => AssertCaught("applying does not wait for memory");

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Lua;
 using AkkaKv.Simulation.World;
@@ -38,6 +39,11 @@ internal static class LuaMutants
         call.Push(Backwards);
         call.Push(table);
     });
+
+    /// <summary>The commands of servers that take a script for cached because they have compiled it.</summary>
+    public static OperationSet WithLoadOfNewScriptsOnly { get; } = new(
+        [.. OperationTable.All.Select(static operation => operation is CachedScriptLoad ? new LoadIfNew(operation) : operation)],
+        FeatureLevel.Current);
 
     /// <summary>Makes the count of live memory include compiled code, from the moment at which one server has it in its cache.</summary>
     public static void CountCachedCode(SimulatedServer server)
@@ -85,4 +91,17 @@ internal static class LuaMutants
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Mark")]
     private static extern void SetMark([UnsafeAccessorType(Prototype)] object prototype, int mark);
+
+    private sealed class LoadIfNew(Operation original)
+        : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, original.Keys)
+    {
+        internal override void Run(ref Execution x)
+        {
+            var compiled = x.Log.Databases.Scripts.Compiled;
+            var before = ScriptsOf(compiled).Count;
+            var script = compiled.Open(ref x, x[2])!;
+            if (ScriptsOf(compiled).Count > before) original.Run(ref x);
+            else x.Reply.Bulk(script.Id.ToString());
+        }
+    }
 }

@@ -214,6 +214,7 @@ internal static class MutantCatalog
         },
         new("a script's live memory includes cached code") { AfterReplicaStep = LuaMutants.CountCachedCode },
         new("a full store refuses each call of a script") { AfterReplicaStep = LuaMutants.RefuseEachCall },
+        new("a compiled script counts as cached") { Operations = LuaMutants.WithLoadOfNewScriptsOnly },
         new("a restarted server republishes script messages", "R24: .* published twice")
         {
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,
