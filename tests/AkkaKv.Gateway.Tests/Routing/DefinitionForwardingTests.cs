@@ -82,6 +82,18 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
     }
 
     [Fact]
+    public void Full_shard_keeps_a_loaded_script_to_itself()
+    {
+        Define();
+        var (client, id) = (_fixture.Connect(), ScriptId.Of("return(1)"u8));
+        _fixture.Replica.MemoryBytesMax = 1;
+
+        client.Run($"SCRIPT LOAD return(1) => {id}", $"EVALSHA {id} 0 => 1");
+
+        Assert.Empty(_changes);
+    }
+
+    [Fact]
     public void Transaction_may_only_load_scripts()
     {
         Define();

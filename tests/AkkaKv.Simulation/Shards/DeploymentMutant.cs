@@ -82,6 +82,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
                 reply ?? (call.Shard == 0 ? null : new RespValue(RespKind.Integer, default, long.MaxValue, [])),
             Scenario = DeploymentScenarios.ShardMissesAChangeOfDefinitions,
         },
+        new("definitions ignore the heap of a shard", "S6: .* beyond its ceiling")
+        {
+            InShards = Replacing(Variant.Of<ShardOffer>(OfferWithoutLimits)),
+            Plan = DeploymentScenarios.SmallSecondHeap,
+            Scenario = DeploymentScenarios.ScriptsExceedTheHeapOfAShard,
+        },
         new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
         new("query forgets the default dialect", "I21: .* had reached") { ForgetsDialect = true, UsesSearch = true, FirstSeed = 2 },
         new("query counts released keys", "I21: a document is counted twice")
@@ -273,6 +279,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     private static void OfferAnyVersion(ref Execution x, ShardState shard)
     {
         if (!shard.HasDefinitions && x.Integer(2) < shard.Definitions.Offered) x.Log.Shard = shard with { Definitions = default };
+        Run<ShardOffer>(ref x);
+    }
+
+    private static void OfferWithoutLimits(ref Execution x, ShardState shard)
+    {
+        x.Log.Gate = null;
         Run<ShardOffer>(ref x);
     }
 

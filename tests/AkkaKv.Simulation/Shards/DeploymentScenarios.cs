@@ -21,6 +21,11 @@ internal static class DeploymentScenarios
         ],
     };
 
+    public static DeploymentPlan SmallSecondHeap { get; } = new()
+    {
+        Stores = [.. DeploymentPlan.Quiet(stores: 2).Stores.Select(static (plan, i) => plan with { SmallHeapBytes = i * 1_500_000 })],
+    };
+
     /// <summary>Rule S5. A key expires each millisecond, so some do after they were copied and before their slot is released.</summary>
     public static void KeysExpireWhileTheyMoveToALateClock(SimulatedDeployment deployment)
     {
@@ -112,6 +117,20 @@ internal static class DeploymentScenarios
             if (!reply!.Text.StartsWith(prefix, StringComparison.Ordinal))
                 throw new SafetyViolationException($"a change of definitions gets '{reply}' instead of '{prefix}'");
         }
+    }
+
+    /// <summary>Shard 0 accepts more scripts than shard 1 can hold. That must catch up once they are flushed.</summary>
+    public static void ScriptsExceedTheHeapOfAShard(SimulatedDeployment deployment)
+    {
+        deployment.Assemble();
+        var (first, small) = (deployment.Stores[0], deployment.Stores[1]);
+        for (var script = 0; script < 100; script++) Execute(deployment, first, $"SCRIPT LOAD return({script})--{new string('x', 10_000)}");
+        deployment.RunFor(1_000);
+        if (small.Data!.StoredBytes > small.Data.Parts.MemoryLimits.Published!.Value.Servers.Heap.CeilingBytes)
+            throw new SafetyViolationException($"S6: definitions have grown {small} beyond its ceiling");
+
+        Execute(deployment, first, "SCRIPT FLUSH");
+        deployment.Settle();
     }
 
     /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>
