@@ -28,10 +28,6 @@ internal static class BackupArgument
     public static BackupLocation FindSource(string text, TextWriter output, string? until = null) =>
         ArchiveRecovery.Resolve(Parse(text), until, output);
 
-    /// <summary>Like <see cref="FindSource"/>, but accepts a series in which the log of a shard ends before the others.</summary>
-    public static BackupLocation FindSourceOfLostShard(string text, TextWriter output) =>
-        FindSource(text, output, until: Parse(text).IsSeries ? "end" : null);
-
     /// <summary>Returns the backup that the text names, or the newest of its series, without the archived log.</summary>
     /// <exception cref="IOException">The series cannot be listed, or has no newest backup.</exception>
     public static BackupLocation FindNewest(string text, TextWriter output)

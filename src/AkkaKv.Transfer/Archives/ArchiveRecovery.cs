@@ -13,13 +13,14 @@ internal sealed class ArchiveRecovery
     private const long SkewMillisecondsMax = 10_000;
 
     private readonly BaseBackup _backup;
+    private readonly int? _lostShard;
     private readonly TextWriter _output;
     private readonly List<ShardReplay> _shards;
 
-    private ArchiveRecovery(BaseBackup backup, TextWriter output)
+    private ArchiveRecovery(BaseBackup backup, TextWriter output, int? lostShard = null)
     {
-        (_backup, _output) = (backup, output);
-        _shards = [.. backup.Parts.Select((part, number) => new ShardReplay(backup, number, part.Cluster, output))];
+        (_backup, _output, _lostShard) = (backup, output, lostShard);
+        _shards = [.. backup.Parts.Select((part, number) => new ShardReplay(backup, number, part.Cluster, lostShard, output))];
     }
 
     /// <summary>Returns the backup to read.</summary>
@@ -40,6 +41,13 @@ internal sealed class ArchiveRecovery
             throw new IOException($"--until is before the end of {source}, at {TextFormat.Time(backup.From)}. Name an earlier backup.");
         return Replay(backup, end == RecoveryPoint.End ? end : end with { Text = until }, output, isUneven: until is not null);
     }
+
+    /// <summary>Returns a backup with the newest data of one shard. The others matter only for slots that they have handed over.</summary>
+    /// <exception cref="IOException">The series does not have that data, or is damaged.</exception>
+    public static BackupLocation ResolveLostShard(BackupLocation source, int shard, TextWriter output) => source.IsSeries
+        ? new ArchiveRecovery(Choose(new BackupSeries(source), RecoveryPoint.End, output), output, shard)
+            .Run(RecoveryPoint.End, isUneven: true)
+        : source;
 
     /// <summary>Returns the backup to read.</summary>
     /// <param name="isUneven">True if the logs of the shards may end at very different times.</param>
@@ -95,8 +103,11 @@ internal sealed class ArchiveRecovery
             var time = _shards.SelectMany(static shard => shard.History.Skip(1)).Select(static change => change.Timestamp - 1)
                 .OrderDescending().Cast<long?>().FirstOrDefault(time => FindMismatch(time!.Value) is null)
                 ?? throw new InvalidBackupException($"The archived logs of the shards do not fit together: {mismatch}.");
-            if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - SkewMillisecondsMax)
+            var reached = _shards.FindLast(shard => _lostShard is not null && shard.Last?.Id == _lostShard)?.Until
+                ?? _shards.Max(static shard => shard.Until);
+            if (time < Math.Min(end.Timestamp, reached) - SkewMillisecondsMax)
             {
+                time = _shards.Where(static shard => shard.HasSlots).Select(static shard => shard.Until).Append(time).Min();
                 throw new InvalidBackupException(
                     $"The archived logs of the shards do not fit together: {mismatch}. The last time that can be recovered from "
                     + $"{_backup.Location} is {TextFormat.Time(time)}.");
@@ -167,11 +178,9 @@ internal sealed class ArchiveRecovery
         foreach (var listing in known.Last?.Directory.Shards.Where(static listing => !listing.IsRemoved) ?? [])
         {
             var isListed = _shards.Exists(shard => shard.Cluster == listing.Cluster);
-            if (!isListed && !listing.MayBeReplacement && new ShardReplay(_backup, part: null, listing.Cluster, _output) is var added
-                && added.Segments is [{ First.Value: 1 }, ..])
-            {
+            var added = new ShardReplay(_backup, part: null, listing.Cluster, _lostShard, _output);
+            if (!isListed && !listing.MayBeReplacement && added.Segments is [{ First.Value: 1 }, ..])
                 _shards.Add(added);
-            }
         }
     }
 }

@@ -85,7 +85,7 @@ internal sealed class ShardArchiver(
             }
 
             if (!Tail.TryRead(end, Add))
-                SkipTo(end);
+                SkipGap(end);
         }
 
         lock (_segmentLock)
@@ -148,19 +148,22 @@ internal sealed class ShardArchiver(
             return _segment.Add(entries);
     }
 
-    private void SkipTo(CommittedPosition end)
+    /// <summary>Continues at the newest backup if that is after the missing entry, and otherwise at the end of the log.</summary>
+    private void SkipGap(CommittedPosition end)
     {
+        var backup = newest()?.Find(cluster)?.Position.Index ?? LogIndex.Zero;
+        var (index, what) = backup > Tail.Index && backup <= end.Index ? (backup, "the newest") : (end.Index, "a new");
         lock (_segmentLock)
         {
             Cut();
-            _cut = end.Index;
+            _cut = index;
         }
 
         output.WriteLine(
-            $"The archive has a gap: no server has entry {Tail.Index.Next} of store {cluster} any more. It continues with a new backup. "
+            $"The archive has a gap: no server has entry {Tail.Index.Next} of store {cluster} any more. It continues with {what} backup. "
             + "A larger log-retention bridges a longer pause.");
-        Tail.MoveTo(end.Index, epoch: null);
-        Update(progress => progress with { ContinuousAfter = end.Index });
+        Tail.MoveTo(index, epoch: null);
+        Update(progress => progress with { ContinuousAfter = index });
     }
 
     private void Cut()

@@ -7,7 +7,8 @@ namespace AkkaKv.Transfer;
 
 /// <summary>Replays the archived log of one store or shard, and compares the result with the servers' checksums on the way.</summary>
 /// <param name="part">The store's position in the backup; null for a shard that was added later, and so began empty.</param>
-internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluster, TextWriter output)
+/// <param name="lostShard">The only shard whose log must be whole; null for all.</param>
+internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluster, int? lostShard, TextWriter output)
 {
     private readonly LogArchive _archive = new(BackupSeries.Around(backup.Location), cluster);
 
@@ -31,7 +32,7 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     /// <summary>The shard's state at the end of the last replay.</summary>
     public ShardState? Last { get; private set; }
 
-    /// <summary>The last replay has every write that was acknowledged by this time, unless it was ended earlier.</summary>
+    /// <summary>The last replay has every write that was acknowledged by this time.</summary>
     public long Until { get; private set; }
 
     private LogIndex Start => part is { } own ? backup.Parts[own].Position.Index : LogIndex.Zero;
@@ -58,6 +59,8 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
             var (view, next) = new OfflineReplay(state, values, output).ApplyUntil(Read(state, end), end);
             using (view)
             {
+                Until = Math.Max(Until, next?.Timestamp - 1 ?? 0);
+
                 // If the log of a shard without slots ends too early, the slots of all do not fit together.
                 Last = view.Shard;
                 if (next is null && HasSlots && !mayEndEarly && end != RecoveryPoint.End && !IsReached(state, end))
@@ -119,7 +122,8 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
         }
         catch (InvalidBackupException damage)
         {
-            return IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
+            var isHealthy = lostShard is not null && state.Shard is { } shard && shard.Id != lostShard;
+            return isHealthy || IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
         }
     }
 

@@ -36,12 +36,12 @@ public abstract class ArchiveTestBase : ProcessTestBase
     }
 
     /// <summary>Writes until a server with <see cref="SmallRetention"/> has deleted its next entry.</summary>
-    private protected static void DisplaceLog(ServerUnderTest server)
+    private protected static void DisplaceLog(ServerUnderTest server, string key = "ballast")
     {
         var next = IndexOf(server) + 1;
         using var client = server.Connect();
         while (client.Require("BACKUP", "POSITION").Items[5].Integer <= next)
-            client.Require("SET", "ballast", new string('x', 500_000));
+            client.Require("SET", key, new string('x', 500_000));
     }
 
     private protected static SegmentName NameOf(string file) => SegmentName.TryParse(Path.GetFileName(file))!;

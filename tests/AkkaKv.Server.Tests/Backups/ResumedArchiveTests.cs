@@ -65,6 +65,22 @@ public sealed class ResumedArchiveTests : ArchiveTestBase
         Assert.Equal("later", Recover(until: null));
     }
 
+    [HeavyFact]
+    public async Task Gap_before_a_backup_ends_at_that_backup()
+    {
+        var cluster = NewCluster(1, SmallRetention);
+        await cluster.StartAllAsync();
+        await ArchiveOnceAsync(cluster[1]);
+        DisplaceLog(cluster[1]);
+        await RunAsync(["backup", Series, "--servers", cluster[1].Address]);
+        var between = await WriteAsync(cluster[1], "1");
+        await WriteAsync(cluster[1], "2");
+
+        await ArchiveOnceAsync(cluster[1]);
+
+        Assert.Equal(("1", "2"), (Recover(between), Recover(until: null)));
+    }
+
     [Fact]
     public async Task Damaged_segment_that_ends_at_a_backup_is_not_needed()
     {

@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.Transfer;
@@ -15,8 +16,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
 
         second.Server.Kill();
-        var lostAt = first.Server.ReadTime();
-        await Wait.UntilAsync(() => first.Server.ReadTime() > lostAt + 11_000);
+        await OutlastSkewAsync(first);
         await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
 
         await RunAsync(["backup", Series, "--list"], 0, "the shards change");
@@ -25,10 +25,55 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await RunAsync(["backup", Folder.At("newest"), "--from", Series, "--until", "end"]);
         Assert.NotNull(BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8));
 
-        var spare = Own(new TransferStore(isClusterMode: true));
-        await spare.WaitUntilReadyAsync();
-        await RunAsync(["shard", "replace", "1", spare.Server.Address, "--from", Series, "--servers", first.Server.Address]);
-        await spare.Server.ExpectAsync("EXISTS a", ":1");
+        await ReplaceSecondAsync(first, "a");
+    }
+
+    [HeavyFact]
+    public async Task Shard_that_is_lost_just_after_a_move_is_replaced_with_the_moved_keys()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await first.Server.ExpectAsync("SET b moved", "+OK");
+        await archiver.StopAsync();
+        await RunAsync(["shard", "move", $"{HashSlot.Of("b"u8)}", "1", "--servers", first.Server.Address]);
+        second.Server.Kill();
+        await OutlastSkewAsync(first);
+        await ArchiveFirstAsync(first);
+
+        // The time that an error names must be recoverable.
+        var error = Assert.Throws<InvalidBackupException>(() => Recover("end")).Message;
+        Recover(error.Split(' ')[^1].TrimEnd('.'));
+        await ReplaceSecondAsync(first, "a", "b");
+    }
+
+    [HeavyFact]
+    public async Task Gap_in_the_log_of_another_shard_does_not_prevent_a_replacement()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync(SmallRetention);
+        await archiver.StopAsync();
+        second.Server.Kill();
+        DisplaceLog(first.Server, key: "b");
+        await ArchiveFirstAsync(first);
+
+        Assert.Contains("lacks the entries", Assert.Throws<InvalidBackupException>(() => Recover("end")).Message);
+        await ReplaceSecondAsync(first, "a");
+    }
+
+    [HeavyFact]
+    public async Task Time_at_which_an_unarchived_shard_had_slots_is_refused()
+    {
+        TransferStore first = Own(new TransferStore(isClusterMode: true)), second = Own(new TransferStore(isClusterMode: true));
+        await Task.WhenAll(first.WaitUntilReadyAsync(), second.WaitUntilReadyAsync());
+        await ArchiveOnceAsync(first.Server);
+        await first.AddAsync(second);
+        await RunAsync(["shard", "move", "0", "1", "--servers", first.Server.Address]);
+        await OutlastSkewAsync(first);
+        var time = await WriteAsync(first.Server, "1");
+        await RunAsync(["shard", "remove", "1", "--servers", first.Server.Address]);
+
+        // The time is in the middle of the one segment that covers the pause.
+        await ArchiveOnceAsync(first.Server);
+
+        Assert.Contains("do not fit together", Assert.Throws<InvalidBackupException>(() => Recover(time)).Message);
     }
 
     [HeavyFact]
@@ -46,10 +91,35 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         Assert.Equal("later", Recover(until: null));
     }
 
-    /// <summary>Adds a shard to a plain store while the archiver runs. The key <c>a</c> is in that shard.</summary>
-    private async Task<(TransferStore First, TransferStore Second, RunningArchiver Archiver)> ArchiveTwoShardsAsync()
+    /// <summary>Waits for longer than a recovery may fall short.</summary>
+    private static Task OutlastSkewAsync(TransferStore store)
     {
-        TransferStore first = Own(new TransferStore(isClusterMode: true)), second = Own(new TransferStore(isClusterMode: true));
+        var start = store.Server.ReadTime();
+        return Wait.UntilAsync(() => store.Server.ReadTime() > start + 11_000);
+    }
+
+    /// <summary>Archives the log of shard 0 while shard 1 is down.</summary>
+    private async Task ArchiveFirstAsync(TransferStore first)
+    {
+        var (archiver, now) = (Follow(first.Server), first.Server.ReadTime());
+        await Wait.UntilAsync(
+            () => Directory.EnumerateFiles(Series, "*.log", SearchOption.AllDirectories).Any(file => NameOf(file).Until >= now));
+        await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
+    }
+
+    private async Task ReplaceSecondAsync(TransferStore first, params string[] expectedKeys)
+    {
+        var spare = Own(new TransferStore(isClusterMode: true));
+        await spare.WaitUntilReadyAsync();
+        await RunAsync(["shard", "replace", "1", spare.Server.Address, "--from", Series, "--servers", first.Server.Address]);
+        foreach (var key in expectedKeys)
+            await spare.Server.ExpectAsync($"EXISTS {key}", ":1");
+    }
+
+    /// <summary>Adds a shard to a plain store while the archiver runs. The key <c>a</c> is in that shard.</summary>
+    private async Task<(TransferStore First, TransferStore Second, RunningArchiver Archiver)> ArchiveTwoShardsAsync(string settings = "")
+    {
+        TransferStore first = Own(new TransferStore(isClusterMode: true, settings)), second = Own(new TransferStore(isClusterMode: true));
         await Task.WhenAll(first.WaitUntilReadyAsync(), second.WaitUntilReadyAsync());
         var archiver = Follow(first.Server);
         await archiver.WaitUntilStoredAsync();

@@ -12,9 +12,9 @@ internal sealed class TransferStore : IDisposable
     private readonly ProcessCluster _cluster;
     private readonly FailoverConnection _connection;
 
-    public TransferStore(bool isClusterMode)
+    public TransferStore(bool isClusterMode, string settings = "")
     {
-        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}, {Patience.SingleServer}");
+        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}, {Patience.SingleServer}\n{settings}");
         _connection = Server.ConnectConsole();
         Server.Start();
     }
