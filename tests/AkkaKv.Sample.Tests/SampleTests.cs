@@ -12,7 +12,7 @@ public sealed class SampleTests : IDisposable
     private readonly int[][] _ports = [.. FreePorts.Take(12).Chunk(4)];
     private readonly List<ChildProcess> _nodes = [];
 
-    [Fact]
+    [HeavyFact]
     public async Task Carts_and_their_events_survive_the_kill_of_the_oldest_node()
     {
         Start(nodes: 3);

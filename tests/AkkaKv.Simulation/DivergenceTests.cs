@@ -13,7 +13,7 @@ public sealed class DivergenceTests
     private const int Leader = 0;
     private const int Follower = 1;
 
-    [Fact]
+    [HeavyFact]
     public void A_diverged_replica_is_repaired_under_random_faults()
     {
         var (alarms, repairs, spread) = (0, 0, 0);

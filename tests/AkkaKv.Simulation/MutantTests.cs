@@ -15,7 +15,7 @@ public sealed class MutantTests(ITestOutputHelper output)
            select mutant.Name,
     ];
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(MutantsOfRandomSchedules))]
     public void Mutant_is_caught_by_a_random_schedule_that_the_product_passes(string name)
     {

@@ -112,7 +112,7 @@ public sealed class IndexingDelayTests
         Assert.Equal(2, follower.Replica.State.Indexes.Catalog.All[0].Index.Published!.Parts!.Content.Documents.Count);
     }
 
-    [Fact]
+    [HeavyFact]
     public void Documents_that_expire_together_are_removed_ahead_of_their_indexing_and_leave_no_debt()
     {
         WriteTexts(_cluster, 1_000, expiresAfter: 1_000);

@@ -43,7 +43,7 @@ public sealed class SearchHeapTests(ITestOutputHelper output)
 
     public static TheoryData<string> AllKinds => [.. Kinds.Keys];
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(AllKinds))]
     public void Small_indexes_are_counted(string kind) => Measure(server =>
     {

@@ -62,7 +62,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
     });
 
     /// <summary>Any two running servers are a majority, whether they survived or were restarted.</summary>
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(SurvivorsAndRestarted))]
     public Task Cluster_recovers_when_one_of_two_killed_servers_restarts(int survivor, int restarted) => RunScenarioAsync(async () =>
     {

@@ -15,7 +15,7 @@ public sealed class PoisonAdviceTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    [Fact]
+    [HeavyFact]
     public async Task Server_that_a_command_ends_names_a_recovery_that_keeps_the_rest_of_the_entry()
     {
         await _store.StartAsync();

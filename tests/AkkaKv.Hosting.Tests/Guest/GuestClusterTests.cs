@@ -43,7 +43,7 @@ public sealed class GuestClusterTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Application_and_store_both_work_through_a_rolling_restart()
     {
         await AssertSingletonLeadsAsync();

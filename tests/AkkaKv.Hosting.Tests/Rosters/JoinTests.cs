@@ -68,7 +68,7 @@ public sealed class JoinTests
         Assert.Equal(Value, await cluster[4].GetAsync("after"));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Read_replica_joins_over_TLS_and_moves_to_a_new_host()
     {
         using var certificates = new CertificateFolder();

@@ -16,7 +16,7 @@ public sealed class SecondStoreTests
     /// <summary>So long that only a claim or an operator ends the wait, however slow the machine is.</summary>
     private static readonly TimeSpan LongDelay = TimeSpan.FromMinutes(10);
 
-    [Fact]
+    [HeavyFact]
     public async Task Emptied_first_server_is_claimed_over_TLS_and_yields_if_the_claim_is_late()
     {
         using var certificates = new CertificateFolder();

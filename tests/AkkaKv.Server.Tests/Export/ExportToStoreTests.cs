@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Tests.Export;
 /// <summary>A second store is the target here, because it is always at hand, and has all types.</summary>
 public sealed class ExportToStoreTests : ExportTestBase
 {
-    [Fact]
+    [HeavyFact]
     public async Task Target_follows_every_change_and_an_rdb_file_has_the_same_data()
     {
         var servers = await Task.WhenAll(StartServerAsync(), StartServerAsync());

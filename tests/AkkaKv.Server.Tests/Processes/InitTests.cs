@@ -5,7 +5,7 @@ namespace AkkaKv.Server.Tests.Processes;
 /// <summary>Servers with <c>bootstrap = off</c> and <c>join</c>, as in production.</summary>
 public sealed class InitTests : ProcessTestBase
 {
-    [Fact]
+    [HeavyFact]
     public async Task One_file_serves_the_first_start_growth_and_a_refill()
     {
         var cluster = NewCluster(2);

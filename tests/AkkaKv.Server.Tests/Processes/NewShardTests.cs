@@ -2,7 +2,7 @@ namespace AkkaKv.Server.Tests.Processes;
 
 public sealed class NewShardTests : ProcessTestBase
 {
-    [Fact]
+    [HeavyFact]
     public async Task Added_and_replacing_stores_get_the_default_dialect_of_the_deployment()
     {
         ProcessCluster[] stores =

@@ -18,7 +18,7 @@ public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
     private ProcessCluster _cluster = null!;
     private ImmutableArray<ServerAddress> _servers;
 
-    [Fact]
+    [HeavyFact]
     public async Task Restore_continues_when_the_leader_is_killed_halfway()
     {
         const int Keys = 20_000;
@@ -65,7 +65,7 @@ public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
         Assert.Contains("50 keys", Restore(file), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Backup_of_a_full_store_fits_into_an_empty_one_with_the_same_limit()
     {
         await StartAsync(servers: 1, "max-memory = 16MiB");

@@ -43,7 +43,7 @@ public sealed class SecureClusterTests : ProcessTestBase
     }
 
     /// <param name="isPortable">True to use the portable I/O of macOS and Windows.</param>
-    [SkippableTheory]
+    [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task TLS_cluster_replicates_and_survives_a_kill(bool isPortable)

@@ -16,7 +16,7 @@ public sealed class ShardCommandTests : ProcessTestBase
     private const int Keys = 1000;
     private const string Password = "secret";
 
-    [Fact]
+    [HeavyFact]
     public async Task Local_store_grows_to_two_shards_and_shrinks_again()
     {
         using var timeout = new CancellationTokenSource(3 * Wait.Timeout);

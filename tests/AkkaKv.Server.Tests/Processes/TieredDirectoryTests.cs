@@ -83,7 +83,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         await Wait.UntilAsync(() => Server.Ask("FT.SEARCH index * NOCONTENT")?.Contains("doc2", StringComparison.Ordinal) == true);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Tiering_can_be_switched_off_only_if_the_data_fits()
     {
         await FillAsync();
@@ -101,7 +101,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
         Assert.DoesNotContain("tiering_", Server.Ask("INFO memory"));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Figures_count_cold_reads_and_neither_doctor_nor_restore_takes_memory_for_full()
     {
         await FillAsync();
@@ -131,7 +131,7 @@ public sealed class TieredDirectoryTests : ProcessTestBase
     }
 
     /// <summary>Short values fill three quarters of <c>max-memory</c>, and long ones <c>max-data</c>.</summary>
-    [Theory]
+    [HeavyTheory]
     [InlineData(100, 3 << 20)]
     [InlineData(5_000, 16 << 20)]
     public async Task The_backup_of_a_full_store_restores_into_an_equal_one(int length, double limit)

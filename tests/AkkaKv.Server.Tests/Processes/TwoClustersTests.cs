@@ -6,7 +6,7 @@ namespace AkkaKv.Server.Tests.Processes;
 /// <summary>Tests the reports on a cluster of three, when server 3 is dead, and when a store of its own runs at its address.</summary>
 public sealed class TwoClustersTests : ProcessTestBase
 {
-    [Fact]
+    [HeavyFact]
     public async Task Reports_show_a_dead_server_and_then_both_clusters()
     {
         var cluster = NewCluster(3);

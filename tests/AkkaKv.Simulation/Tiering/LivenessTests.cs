@@ -9,7 +9,7 @@ public sealed class LivenessTests
 {
     private const int Seeds = 9;
 
-    [Fact]
+    [HeavyFact]
     public void Deletions_are_applied_and_free_the_disks_whatever_has_happened_before()
     {
         var events = new SortedSet<string>();

@@ -57,7 +57,7 @@ public sealed class ProductCostTests
         Assert.StartsWith("-OOM", Run(log, commands), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [HeavyFact]
     public void SortStopsParsingWeightsOnceTheyExceedItsTime()
     {
         var log = Prepare(FeatureLevel.Current, "5× RPUSH l ‹20000:e› ; SET we 1.«60000:1»");

@@ -100,7 +100,7 @@ public sealed class TieredLimitTests
     }
 
     /// <summary>Job queues and the journal do this. If the script were refused once, its collections could never grow again.</summary>
-    [Theory]
+    [HeavyTheory]
     [InlineData("'XADD', key, '*', 'f', v")]
     [InlineData("'RPUSH', key, v")]
     [InlineData("'SADD', key, v")]
