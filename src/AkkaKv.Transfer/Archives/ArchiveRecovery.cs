@@ -42,7 +42,7 @@ internal sealed class ArchiveRecovery
         return Replay(backup, end == RecoveryPoint.End ? end : end with { Text = until }, output, isUneven: until is not null);
     }
 
-    /// <summary>Returns a backup with the newest data of one shard. The others matter only for slots that they have handed over.</summary>
+    /// <summary>Returns a backup with the newest data of one shard. The logs of the others only tell which store that is.</summary>
     /// <exception cref="IOException">The series does not have that data, or is damaged.</exception>
     public static BackupLocation ResolveLostShard(BackupLocation source, int shard, TextWriter output) => source.IsSeries
         ? new ArchiveRecovery(Choose(new BackupSeries(source), RecoveryPoint.End, output), output, shard)
@@ -88,6 +88,8 @@ internal sealed class ArchiveRecovery
         if (end == RecoveryPoint.End && !_shards.Exists(static shard => shard.HasEntries))
             return _backup.Location;
         var file = Write(end, mayEndEarly: false);
+        if (_lostShard is not null)
+            return _backup.Location with { Replayed = file };
         if (end == RecoveryPoint.End && !isUneven && FindEarlyEnd() is { } early)
         {
             file.Dispose();
@@ -103,17 +105,16 @@ internal sealed class ArchiveRecovery
             var time = _shards.SelectMany(static shard => shard.History.Skip(1)).Select(static change => change.Timestamp - 1)
                 .OrderDescending().Cast<long?>().FirstOrDefault(time => FindMismatch(time!.Value) is null)
                 ?? throw new InvalidBackupException($"The archived logs of the shards do not fit together: {mismatch}.");
-            var reached = _shards.FindLast(shard => _lostShard is not null && shard.Last?.Id == _lostShard)?.Until
-                ?? _shards.Max(static shard => shard.Until);
-            if (time < Math.Min(end.Timestamp, reached) - SkewMillisecondsMax)
+            var complete = TextFormat.Time(
+                _shards.Where(static shard => shard.HasSlots).Select(static shard => shard.Until).Append(time).Min());
+            if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - SkewMillisecondsMax)
             {
-                time = _shards.Where(static shard => shard.HasSlots).Select(static shard => shard.Until).Append(time).Min();
                 throw new InvalidBackupException(
                     $"The archived logs of the shards do not fit together: {mismatch}. The last time that can be recovered from "
-                    + $"{_backup.Location} is {TextFormat.Time(time)}.");
+                    + $"{_backup.Location} is {complete}.");
             }
 
-            _output.WriteLine($"Slots were moving then: {mismatch}. The data is recovered as of {TextFormat.Time(time)} instead.");
+            _output.WriteLine($"Slots were moving then: {mismatch}. The data is recovered as of {complete} instead.");
             file = Write(new RecoveryPoint(Timestamp: time), mayEndEarly: true);
         }
 
@@ -148,14 +149,21 @@ internal sealed class ArchiveRecovery
                 AddShardsKnownTo(shard);
             }
         });
+        if (_shards[0].Last is not null && parts == 0)
+        {
+            file.Dispose();
+            throw new InvalidBackupException($"Neither {_backup.Location} nor the log after it has slots of shard {_lostShard}.");
+        }
+
         if (_shards[0].Last is not null)
-            DeploymentBackupFormat.WriteHeader(file.Write, parts);
+            DeploymentBackupFormat.WriteHeader(file.Write, parts, isPartial: _lostShard is not null);
         file.Flush();
         return file;
 
         void WritePart(ShardReplay shard, PointInTimeView view, BackupFile.ChunkSink sink)
         {
-            if (shard.IsNew && view.Shard?.Owned.IsEmpty != false)
+            var isOther = _lostShard is not null && view.Shard is not null && view.Shard.Id != _lostShard;
+            if (isOther || (shard.IsNew && view.Shard?.Owned.IsEmpty != false))
                 return;
             var entry = PointInTimeBackup.Describe(view.Position.Index, view.Timestamp);
             _output.WriteLine($"Replayed the log{(view.Shard is { } own ? $" of shard {own.Id}" : "")} up to {entry}.");

@@ -7,7 +7,7 @@ namespace AkkaKv.Transfer;
 
 /// <summary>Replays the archived log of one store or shard, and compares the result with the servers' checksums on the way.</summary>
 /// <param name="part">The store's position in the backup; null for a shard that was added later, and so began empty.</param>
-/// <param name="lostShard">The only shard whose log must be whole; null for all.</param>
+/// <param name="lostShard">The only shard whose data is used; null for all.</param>
 internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluster, int? lostShard, TextWriter output)
 {
     private readonly LogArchive _archive = new(BackupSeries.Around(backup.Location), cluster);
@@ -122,8 +122,8 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
         }
         catch (InvalidBackupException damage)
         {
-            var isHealthy = lostShard is not null && state.Shard is { } shard && shard.Id != lostShard;
-            return isHealthy || IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
+            var isUnused = lostShard is not null && state.Shard is { } shard && shard.Id != lostShard;
+            return isUnused || IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
         }
     }
 

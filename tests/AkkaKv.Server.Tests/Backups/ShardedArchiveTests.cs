@@ -25,11 +25,11 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await RunAsync(["backup", Folder.At("newest"), "--from", Series, "--until", "end"]);
         Assert.NotNull(BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8));
 
-        await ReplaceSecondAsync(first, "a");
+        await ReplaceSecondAsync(first);
     }
 
     [HeavyFact]
-    public async Task Shard_that_is_lost_just_after_a_move_is_replaced_with_the_moved_keys()
+    public async Task Shard_that_is_lost_just_after_a_move_is_replaced_from_the_time_that_the_error_names()
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
         await first.Server.ExpectAsync("SET b moved", "+OK");
@@ -39,10 +39,13 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await OutlastSkewAsync(first);
         await ArchiveFirstAsync(first);
 
-        // The time that an error names must be recoverable.
-        var error = Assert.Throws<InvalidBackupException>(() => Recover("end")).Message;
-        Recover(error.Split(' ')[^1].TrimEnd('.'));
-        await ReplaceSecondAsync(first, "a", "b");
+        var spare = await StartSpareAsync();
+        await RunAsync(Replace(first, spare, Series), ExitCode.RuntimeFailure, $"lacks the slots {HashSlot.Of("b"u8)}", "backup --from");
+        var time = Assert.Throws<InvalidBackupException>(() => Recover("end")).Message.Split(' ')[^1].TrimEnd('.');
+        await RunAsync(["backup", Folder.At("earlier"), "--from", Series, "--until", time]);
+        await RunAsync(Replace(first, spare, Folder.At("earlier")));
+        await spare.Server.ExpectAsync("EXISTS a", ":1");
+        await spare.Server.ExpectAsync("EXISTS b", ":1");
     }
 
     [HeavyFact]
@@ -55,7 +58,27 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await ArchiveFirstAsync(first);
 
         Assert.Contains("lacks the entries", Assert.Throws<InvalidBackupException>(() => Recover("end")).Message);
-        await ReplaceSecondAsync(first, "a");
+        await ReplaceSecondAsync(first);
+    }
+
+    [HeavyFact]
+    public async Task Replacement_takes_no_keys_from_a_shard_whose_log_is_damaged()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await first.Server.ExpectAsync("SET b old", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        var intact = Segments;
+        await first.Server.ExpectAsync("DEL b", ":1");
+        await archiver.WaitUntilStoredAsync();
+        var damaged = Segments.Except(intact).Where(file => file.Contains(ClusterOf(first), StringComparison.Ordinal)).ToList();
+        await RunAsync(["shard", "move", $"{HashSlot.Of("b"u8)}", "1", "--servers", first.Server.Address]);
+        await archiver.StopAsync();
+        second.Server.Kill();
+        damaged.ForEach(File.Delete);
+
+        var spare = await ReplaceSecondAsync(first);
+
+        await spare.Server.ExpectAsync("EXISTS b", ":0");
     }
 
     [HeavyFact]
@@ -91,6 +114,15 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         Assert.Equal("later", Recover(until: null));
     }
 
+    private static string[] Replace(TransferStore first, TransferStore spare, string source) =>
+        ["shard", "replace", "1", spare.Server.Address, "--from", source, "--servers", first.Server.Address];
+
+    private static string ClusterOf(TransferStore store)
+    {
+        using var client = store.Server.Connect();
+        return client.Require("BACKUP", "POSITION").Items[0].Text;
+    }
+
     /// <summary>Waits for longer than a recovery may fall short.</summary>
     private static Task OutlastSkewAsync(TransferStore store)
     {
@@ -107,13 +139,19 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
     }
 
-    private async Task ReplaceSecondAsync(TransferStore first, params string[] expectedKeys)
+    private async Task<TransferStore> StartSpareAsync()
     {
         var spare = Own(new TransferStore(isClusterMode: true));
         await spare.WaitUntilReadyAsync();
-        await RunAsync(["shard", "replace", "1", spare.Server.Address, "--from", Series, "--servers", first.Server.Address]);
-        foreach (var key in expectedKeys)
-            await spare.Server.ExpectAsync($"EXISTS {key}", ":1");
+        return spare;
+    }
+
+    private async Task<TransferStore> ReplaceSecondAsync(TransferStore first)
+    {
+        var spare = await StartSpareAsync();
+        await RunAsync(Replace(first, spare, Series));
+        await spare.Server.ExpectAsync("EXISTS a", ":1");
+        return spare;
     }
 
     /// <summary>Adds a shard to a plain store while the archiver runs. The key <c>a</c> is in that shard.</summary>

@@ -69,14 +69,9 @@ internal sealed class ShardOffer() : ShardOperation(
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
-        var before = x.GetTable(SystemTables.OfferedParts);
-        var offered = version == held.Offered ? before : default;
+        var offered = version == held.Offered ? x.GetTable(SystemTables.OfferedParts) : default;
         foreach (var part in parts) offered = offered.Put(part.Key, part.Value.Span);
         x.Budget.ChargeBytes((long)parts.Count * Limits.ElementWriteBytes);
-
-        // DEFINE copies the parts before it drops them.
-        if (parts.Exists(static part => part.NeedsMemory) && !x.CanReceive((2 * offered.Elements.Bytes) - before.Elements.Bytes))
-            return MemoryErrors.HardLimit;
         x.SetTable(SystemTables.OfferedParts, offered);
         x.Log.Shard = shard with { Definitions = held with { Offered = version } };
         return null;
@@ -183,9 +178,6 @@ internal sealed class ShardShare() : ShardOperation(
         var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Features) : null;
         if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
         if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
-
-        // The decoded parts are a second copy.
-        if (!x.CanReceive(2L * x[3].Length)) return MemoryErrors.HardLimit;
         foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
         return null;
     }

@@ -66,10 +66,6 @@ internal static class DefinitionChanges
         x.Log.Shard = shard with { Definitions = new DefinitionState(version, flushesScripts ? version : old.FlushedAt) };
     }
 
-    /// <summary>Returns true if this shard has the memory for definitions from another, whose limits say nothing about it.</summary>
-    public static bool CanReceive(this in Execution x, long bytes) =>
-        !x.Features.LimitsReceivedDefinitions || x.Log.Gate is not { } gate || bytes <= gate.Use.BytesBelowCeiling;
-
     /// <summary>Stores a script from SCRIPT LOAD at a shard other than shard 0, whose agent then sends it there.</summary>
     public static void LoadUnshared(this ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> source)
     {

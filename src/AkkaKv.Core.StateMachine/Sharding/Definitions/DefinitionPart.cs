@@ -38,10 +38,6 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
 {
     public byte[] Key => [(byte)Kind, .. Name.Span];
 
-    /// <summary>False for what even a shard without free memory must accept, so that it can be emptied and secured.</summary>
-    public bool NeedsMemory =>
-        Kind is DefinitionKind.Script or DefinitionKind.Library or DefinitionKind.Index || Value.Length > MemoryGate.ReservedUserBytes;
-
     private bool IsValidAt(Features features) => Kind switch
     {
         DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, features),

@@ -99,9 +99,6 @@ internal readonly struct MemoryUse
     /// <summary>With tiering, by how much the always-resident data may grow until it reaches the hard limit.</summary>
     public long AlwaysResidentGrowthBytes => Math.Max(0, Heap.HardBytes - (Bytes - OffloadedBytes));
 
-    /// <summary>By how much the data that cannot be cold may grow until it reaches the ceiling; negative above that.</summary>
-    public long BytesBelowCeiling => Heap.CeilingBytes - (Bytes - OffloadedBytes);
-
     /// <summary>The part of the data that does not count toward <c>max-memory</c>; 0 without tiering.</summary>
     public long UncountedBytes => Math.Max(0, OffloadedBytes);
 
