@@ -96,7 +96,7 @@ internal sealed record Features
         ReadsCompactHashes = true,
         DumpsShortBackLengths = true,
         KeepsScriptsWhole = true,
-        LimitsReceivedDefinitions = true,
+        LimitsDefinitions = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -283,8 +283,8 @@ internal sealed record Features
     /// <summary>A <see cref="Operations.Shortage"/> never ends a script between two writes (rule R24).</summary>
     public bool KeepsScriptsWhole { get; private init; }
 
-    /// <summary>A shard refuses definitions from another that do not fit into its heap (rule S6).</summary>
-    public bool LimitsReceivedDefinitions { get; private init; }
+    /// <summary>A deployment keeps to the <see cref="Sharding.DefinitionLimit"/>.</summary>
+    public bool LimitsDefinitions { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

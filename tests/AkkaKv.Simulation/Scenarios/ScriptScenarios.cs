@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Simulation.World;
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
@@ -82,11 +83,11 @@ internal sealed record DeploymentMutant(string Name, string Violation)
                 reply ?? (call.Shard == 0 ? null : new RespValue(RespKind.Integer, default, long.MaxValue, [])),
             Scenario = DeploymentScenarios.ShardMissesAChangeOfDefinitions,
         },
-        new("definitions ignore the heap of a shard", "S6: .* beyond its ceiling")
+        new("loaded scripts have no limit", "S6: .* beyond its memory")
         {
-            InShards = Replacing(Variant.Of<ShardOffer>(OfferWithoutLimits)),
-            Plan = DeploymentScenarios.SmallSecondHeap,
-            Scenario = DeploymentScenarios.ScriptsExceedTheHeapOfAShard,
+            InShards = Replacing(Variant.Of<ScriptLoad>(LoadWithoutLimit)),
+            Plan = DeploymentScenarios.SmallHeaps,
+            Scenario = DeploymentScenarios.ScriptsAreLoadedWithoutEnd,
         },
         new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
         new("query forgets the default dialect", "I21: .* had reached") { ForgetsDialect = true, UsesSearch = true, FirstSeed = 2 },
@@ -282,10 +283,10 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         Run<ShardOffer>(ref x);
     }
 
-    private static void OfferWithoutLimits(ref Execution x, ShardState shard)
+    private static void LoadWithoutLimit(ref Execution x, ShardState shard)
     {
         x.Log.Gate = null;
-        Run<ShardOffer>(ref x);
+        Run<ScriptLoad>(ref x);
     }
 
     private static void LearnWithoutSuspending(ref Execution x, ShardState shard)
@@ -305,14 +306,14 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_bySlot")]
     private static extern ref Dictionary<int, Dictionary<KeyName, WriteKind>> WritesOf(WriteTracker tracker);
 
-    /// <summary>A SHARD subcommand that behaves differently at a shard, or marks other keys.</summary>
+    /// <summary>A command that behaves differently at a shard, or marks other keys.</summary>
     private sealed class Variant(Operation original, Behaviour behaviour, KeySpec keys)
         : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, keys)
     {
         public override int Level => original.Level;
 
         public static Variant Of<T>(Behaviour behaviour, KeySpec? keys = null)
-            where T : ShardOperation => new(OperationTable.Get<T>(), behaviour, keys ?? OperationTable.Get<T>().Keys);
+            where T : Operation => new(OperationTable.Get<T>(), behaviour, keys ?? OperationTable.Get<T>().Keys);
 
         internal override void Run(ref Execution x)
         {

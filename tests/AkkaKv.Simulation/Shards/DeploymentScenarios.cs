@@ -21,9 +21,9 @@ internal static class DeploymentScenarios
         ],
     };
 
-    public static DeploymentPlan SmallSecondHeap { get; } = new()
+    public static DeploymentPlan SmallHeaps { get; } = new()
     {
-        Stores = [.. DeploymentPlan.Quiet(stores: 2).Stores.Select(static (plan, i) => plan with { SmallHeapBytes = i * 1_500_000 })],
+        Stores = [.. DeploymentPlan.Quiet(stores: 2).Stores.Select(static plan => plan with { SmallHeapBytes = 3_000_000 })],
     };
 
     /// <summary>Rule S5. A key expires each millisecond, so some do after they were copied and before their slot is released.</summary>
@@ -119,18 +119,15 @@ internal static class DeploymentScenarios
         }
     }
 
-    /// <summary>Shard 0 accepts more scripts than shard 1 can hold. That must catch up once they are flushed.</summary>
-    public static void ScriptsExceedTheHeapOfAShard(SimulatedDeployment deployment)
+    /// <summary>Clients of shard 0 load ever new scripts. Shard 1 must receive no more than it could hold if it were full.</summary>
+    public static void ScriptsAreLoadedWithoutEnd(SimulatedDeployment deployment)
     {
         deployment.Assemble();
-        var (first, small) = (deployment.Stores[0], deployment.Stores[1]);
-        for (var script = 0; script < 100; script++) Execute(deployment, first, $"SCRIPT LOAD return({script})--{new string('x', 10_000)}");
-        deployment.RunFor(1_000);
-        if (small.Data!.StoredBytes > small.Data.Parts.MemoryLimits.Published!.Value.Servers.Heap.CeilingBytes)
-            throw new SafetyViolationException($"S6: definitions have grown {small} beyond its ceiling");
-
-        Execute(deployment, first, "SCRIPT FLUSH");
+        var (first, other) = (deployment.Stores[0], deployment.Stores[1]);
+        for (var script = 0; script < 150; script++) Execute(deployment, first, $"SCRIPT LOAD return({script})--{new string('x', 3_000)}");
         deployment.Settle();
+        if (other.Data!.ScriptsKept.MemoryBytes > other.Data.Parts.MemoryLimits.Published!.Value.Servers.Heap.CommandBytes)
+            throw new SafetyViolationException($"S6: {other} has received scripts beyond its memory");
     }
 
     /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>

@@ -17,8 +17,17 @@ internal sealed class ScriptLoad() : Operation(
     internal override void Run(ref Execution x)
     {
         if (x.Log.Databases.Scripts.Compiled.Open(ref x, x[2]) is not { } script) return;
-        if (x.TryLoad(script.Id, x[2])) x.Reply.Bulk(script.Id.ToString());
-        else x.Reply.Error(LegacyErrors.TooManyScripts);
+        if (!DefinitionLimit.HasRoomForScript(x.Log, x[2].Length))
+        {
+            x.CacheScript(script.Id, x[2]);
+        }
+        else if (!x.TryLoad(script.Id, x[2]))
+        {
+            x.Reply.Error(LegacyErrors.TooManyScripts);
+            return;
+        }
+
+        x.Reply.Bulk(script.Id.ToString());
     }
 }
 

@@ -178,7 +178,8 @@ internal sealed class ShardShare() : ShardOperation(
         var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Features) : null;
         if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
         if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
-        foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
+        foreach (var part in parts)
+            if (DefinitionLimit.HasRoomForScript(x.Log, part.Value.Length)) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
         return null;
     }
 }

@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.State;
 
@@ -13,7 +14,7 @@ namespace AkkaKv.Core.State;
 internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 {
     /// <summary>Users may grow to this size at the hard limit, so that a full store can still be secured.</summary>
-    private const long ReservedUserBytes = 1024 * 1024;
+    public const long ReservedUserBytes = 1024 * 1024;
 
     /// <summary>The size of the data before the previous command. Replicas may differ in it, and it affects no result.</summary>
     private long _previousBytes;
@@ -65,18 +66,20 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.
         var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
+        var isChecked = isClientWrite
+            && (MayPassHardLimit(command, isLarge: large is not null, use) || DefinitionLimit.Applies(context, command));
         if (isClientWrite && context.IsFull && IsRefusedWhenFull(command))
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
         }
-        else if (!isClientWrite || !MayPassHardLimit(command, isLarge: large is not null, use))
+        else if (!isChecked)
         {
             Apply(operation, large, ref x);
         }
-        else if (!TryApplyWithinHardLimit(operation, large, use, ref x))
+        else if (ApplyWithinLimits(command, large, use, ref x) is { } error)
         {
             if (waits) return false;
-            x.Reply.Error(MemoryErrors.HardLimit);
+            x.Reply.Error(error);
         }
 
         return true;
@@ -122,10 +125,13 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     }
 
     /// <summary>
-    /// Returns false if the command has grown the data or its always-resident part too far. It is then rolled back, and has no reply.
+    /// Returns the error if the command has grown the data, its always-resident part or the definitions too far; otherwise null. After an
+    /// error it is rolled back, and has no reply.
     /// </summary>
-    private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, in MemoryUse use, ref Execution x)
+    private string? ApplyWithinLimits(in OperationFrame command, LargeCommandLimits? large, in MemoryUse use, ref Execution x)
     {
+        var operation = command.Operation;
+        long? definitionsBefore = DefinitionLimit.Applies(context, command) ? DefinitionLimit.BytesOf(context) : null;
         var before = UnboundedBytes();
         var offloadableBefore = use.IsTiered ? context.Databases.Tiers.OffloadableBytes : 0;
         var alwaysResidentGrowthMax = use.AlwaysResidentGrowthBytes;
@@ -138,12 +144,14 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var growth = UnboundedBytes() - before;
         var hasAlwaysResidentGrown = use.IsTiered
             && growth + offloadableBefore - context.Databases.Tiers.OffloadableBytes > alwaysResidentGrowthMax;
-        var hasGrown = !x.Budget.IsRefused
-            && (hasAlwaysResidentGrown || (growth > context.Allowance.GrowthBytes && !operation.OnlyRemoves));
-        context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
-        if (hasGrown) x.Reply.Truncate(replyStart);
+        var error = x.Budget.IsRefused ? null
+            : hasAlwaysResidentGrown || (growth > context.Allowance.GrowthBytes && !operation.OnlyRemoves) ? MemoryErrors.HardLimit
+            : definitionsBefore is { } definitions && DefinitionLimit.IsExceeded(context, definitions) ? DefinitionLimit.Error
+            : null;
+        context.Databases.EndScope(savepoint, rollsBack: error is not null || x.Budget.IsRefused);
+        if (error is not null) x.Reply.Truncate(replyStart);
         x.Budget.BeginCommand(operation);
-        return !hasGrown;
+        return error;
     }
 
     /// <summary>
