@@ -31,7 +31,6 @@ public sealed class DefinitionLimitTests : IDisposable
     [InlineData("library")]
     [InlineData("functions")]
     [InlineData("index")]
-    [InlineData("user")]
     public void Change_beyond_the_limit_is_refused_and_has_no_effect(string kind)
     {
         var count = 0;
@@ -117,8 +116,7 @@ public sealed class DefinitionLimitTests : IDisposable
             "FUNCTION", "LOAD",
             $"#!lua name=l{i}{Padding[..190]}\nfor n = 1, 200 do redis.register_function('f{i}_' .. n, function() end) end",
         ],
-        "index" => ["FT.CREATE", $"i{i}", "PREFIX", "1", Padding, "SCHEMA", "tag", "TAG"],
-        _ => ["ACL", "SETUSER", Open, $"u{i}", .. Enumerable.Range(0, 40).Select(static n => $"~{n}{Padding[..250]}")],
+        _ => ["FT.CREATE", $"i{i}", "PREFIX", "1", Padding, "SCHEMA", "tag", "TAG"],
     });
 
     private void Converge() => _shards.RunUntil(() => _shards.Shard(0).Definitions.Version == _shards.Shard(1).Definitions.Version);

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Sharding;
 /// </summary>
 internal static class DefinitionLimit
 {
-    public const string Error = "OOM the functions, indexes and users would be too large to be copied to all shards; nothing was changed. "
+    public const string Error = "OOM the functions and indexes would be too large to be copied to all shards; nothing was changed. "
         + "Delete some, or give the servers more memory";
 
     /// <summary>Returns true if the gate must check a command against this limit. SCRIPT LOAD checks for itself.</summary>
@@ -19,10 +19,9 @@ internal static class DefinitionLimit
         && (DefinitionChanges.IsChange(command.Operation, command.Arguments)
             || DefinitionChanges.FindIndexChange(command.Operation, command.Arguments) is not null);
 
-    /// <summary>Returns the size of all definitions but the scripts.</summary>
+    /// <summary>Returns the size of the libraries and indexes. The users have a fixed limit of their own.</summary>
     public static long BytesOf(ApplyContext log) =>
-        BytesOf(log, SystemTables.Libraries) + BytesOf(log, SystemTables.Functions) + BytesOf(log, ModuleTable.Definitions.Table)
-        + Math.Max(0, (log.Users?.MemoryBytes ?? 0) - MemoryGate.ReservedUserBytes);
+        BytesOf(log, SystemTables.Libraries) + BytesOf(log, SystemTables.Functions) + BytesOf(log, ModuleTable.Definitions.Table);
 
     /// <summary>Returns true if a command has grown the definitions, and they are now too large.</summary>
     /// <param name="before">The result of <see cref="BytesOf(ApplyContext)"/> before the command.</param>

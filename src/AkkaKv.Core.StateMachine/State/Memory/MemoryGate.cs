@@ -14,7 +14,7 @@ namespace AkkaKv.Core.State;
 internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 {
     /// <summary>Users may grow to this size at the hard limit, so that a full store can still be secured.</summary>
-    public const long ReservedUserBytes = 1024 * 1024;
+    private const long ReservedUserBytes = 1024 * 1024;
 
     /// <summary>The size of the data before the previous command. Replicas may differ in it, and it affects no result.</summary>
     private long _previousBytes;
