@@ -41,9 +41,8 @@ internal static class LuaMutants
     });
 
     /// <summary>The commands of servers that take a script for cached because they have compiled it.</summary>
-    public static OperationSet WithLoadOfNewScriptsOnly { get; } = new(
-        [.. OperationTable.All.Select(static operation => operation is CachedScriptLoad ? new LoadIfNew(operation) : operation)],
-        FeatureLevel.Current);
+    public static OperationSet WithLoadOfNewScriptsOnly { get; } =
+        AlteredCommand.Replacing(new AlteredCommand(OperationTable.Get<CachedScriptLoad>(), LoadIfNew));
 
     /// <summary>Makes the count of live memory include compiled code, from the moment at which one server has it in its cache.</summary>
     public static void CountCachedCode(SimulatedServer server)
@@ -64,6 +63,15 @@ internal static class LuaMutants
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_KeepsScriptsWhole")]
     private static extern void SetKeepsScriptsWhole(Features features, bool value);
+
+    private static void LoadIfNew(ref Execution x, Operation original)
+    {
+        var compiled = x.Log.Databases.Scripts.Compiled;
+        var before = ScriptsOf(compiled).Count;
+        var script = compiled.Open(ref x, x[2])!;
+        if (ScriptsOf(compiled).Count > before) original.Run(ref x);
+        else x.Reply.Bulk(script.Id.ToString());
+    }
 
     private static Action<SimulatedServer> With(string? library, string name, LuaBody body)
     {
@@ -91,17 +99,4 @@ internal static class LuaMutants
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Mark")]
     private static extern void SetMark([UnsafeAccessorType(Prototype)] object prototype, int mark);
-
-    private sealed class LoadIfNew(Operation original)
-        : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, original.Keys)
-    {
-        internal override void Run(ref Execution x)
-        {
-            var compiled = x.Log.Databases.Scripts.Compiled;
-            var before = ScriptsOf(compiled).Count;
-            var script = compiled.Open(ref x, x[2])!;
-            if (ScriptsOf(compiled).Count > before) original.Run(ref x);
-            else x.Reply.Bulk(script.Id.ToString());
-        }
-    }
 }

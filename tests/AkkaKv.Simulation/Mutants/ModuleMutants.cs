@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
@@ -19,23 +18,17 @@ internal static class ModuleMutants
 
     private static Mutant LosingLastElement(string name, string command, string violation) => new(name, violation)
     {
-        Operations = new OperationSet(
-            [.. OperationTable.All.Select(operation => operation == TestCommands.Find(command) ? new LossyWrite(operation) : operation)],
-            FeatureLevel.Current),
+        Operations = AlteredCommand.Replacing(new AlteredCommand((Operation)TestCommands.Find(command), WriteLossily)),
         AdjustPlan = static plan => plan with { UsesModuleTypes = true, Faults = World.Faults.None },
     };
 
-    /// <summary>A command that removes the last element of a value that has more than two.</summary>
-    private sealed class LossyWrite(Operation original)
-        : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, original.Keys)
+    /// <summary>Runs a command, and removes the last element of a value that has more than two.</summary>
+    private static void WriteLossily(ref Execution x, Operation original)
     {
-        internal override void Run(ref Execution x)
-        {
-            original.Run(ref x);
-            var target = x.LookupForWrite(x[1]);
-            if (target.Item is not CollectionItem { ElementCount: > 2 } item) return;
-            var rest = item.Elements.Remove(item.Elements.At(item.ElementCount - 1).Key.ToArray(), writer: null);
-            x.WriteCharged(target, item.Type, rest, item.Index, copiedBytes: 0);
-        }
+        original.Run(ref x);
+        var target = x.LookupForWrite(x[1]);
+        if (target.Item is not CollectionItem { ElementCount: > 2 } item) return;
+        var rest = item.Elements.Remove(item.Elements.At(item.ElementCount - 1).Key.ToArray(), writer: null);
+        x.WriteCharged(target, item.Type, rest, item.Index, copiedBytes: 0);
     }
 }
