@@ -13,15 +13,11 @@ internal sealed class ArchiveRecovery
     private const long SkewMillisecondsMax = 10_000;
 
     private readonly BaseBackup _backup;
-    private readonly int? _lostShard;
     private readonly TextWriter _output;
     private readonly List<ShardReplay> _shards;
 
-    private ArchiveRecovery(BaseBackup backup, TextWriter output, int? lostShard = null)
-    {
-        (_backup, _output, _lostShard) = (backup, output, lostShard);
-        _shards = [.. backup.Parts.Select((part, number) => new ShardReplay(backup, number, part.Cluster, lostShard, output))];
-    }
+    private ArchiveRecovery(BaseBackup backup, TextWriter output) =>
+        (_backup, _output, _shards) = (backup, output, ShardReplay.OfParts(backup, output));
 
     /// <summary>Returns the backup to read.</summary>
     /// <param name="source">A series, or a backup. Without a recovery point, a backup is read as it is.</param>
@@ -42,24 +38,14 @@ internal sealed class ArchiveRecovery
         return Replay(backup, end == RecoveryPoint.End ? end : end with { Text = until }, output, isUneven: until is not null);
     }
 
-    /// <summary>Returns a backup with the newest data of one shard. The logs of the others only tell which store that is.</summary>
-    /// <exception cref="IOException">The series does not have that data, or is damaged.</exception>
-    public static BackupLocation ResolveLostShard(BackupLocation source, int shard, TextWriter output) => source.IsSeries
-        ? new ArchiveRecovery(Choose(new BackupSeries(source), RecoveryPoint.End, output), output, shard)
-            .Run(RecoveryPoint.End, isUneven: true)
-        : source;
-
     /// <summary>Returns the backup to read.</summary>
     /// <param name="isUneven">True if the logs of the shards may end at very different times.</param>
     /// <exception cref="IOException">The archive does not cover the recovery point, or is damaged.</exception>
     public static BackupLocation Replay(BaseBackup backup, RecoveryPoint end, TextWriter output, bool isUneven = false) =>
         new ArchiveRecovery(backup, output).Run(end, isUneven);
 
-    private static bool Precedes(BaseBackup backup, RecoveryPoint end) =>
-        backup.Parts.All(part => end.Reaches(part.Position.Index, part.Timestamp));
-
     /// <summary>Returns the newest backup that has nothing after a recovery point.</summary>
-    private static BaseBackup Choose(BackupSeries series, RecoveryPoint end, TextWriter output)
+    public static BaseBackup Choose(BackupSeries series, RecoveryPoint end, TextWriter output)
     {
         if (end == RecoveryPoint.End)
         {
@@ -83,13 +69,14 @@ internal sealed class ArchiveRecovery
         throw new IOException($"--until is before all backups in {series.Directory}. See `akkakv backup {series.Directory} --list`.");
     }
 
+    private static bool Precedes(BaseBackup backup, RecoveryPoint end) =>
+        backup.Parts.All(part => end.Reaches(part.Position.Index, part.Timestamp));
+
     private BackupLocation Run(RecoveryPoint end, bool isUneven)
     {
         if (end == RecoveryPoint.End && !_shards.Exists(static shard => shard.HasEntries))
             return _backup.Location;
         var file = Write(end, mayEndEarly: false);
-        if (_lostShard is not null)
-            return _backup.Location with { Replayed = file };
         if (end == RecoveryPoint.End && !isUneven && FindEarlyEnd() is { } early)
         {
             file.Dispose();
@@ -105,16 +92,16 @@ internal sealed class ArchiveRecovery
             var time = _shards.SelectMany(static shard => shard.History.Skip(1)).Select(static change => change.Timestamp - 1)
                 .OrderDescending().Cast<long?>().FirstOrDefault(time => FindMismatch(time!.Value) is null)
                 ?? throw new InvalidBackupException($"The archived logs of the shards do not fit together: {mismatch}.");
-            var complete = TextFormat.Time(
+            var lastComplete = TextFormat.Time(
                 _shards.Where(static shard => shard.HasSlots).Select(static shard => shard.Until).Append(time).Min());
             if (time < Math.Min(end.Timestamp, _shards.Max(static shard => shard.Until)) - SkewMillisecondsMax)
             {
                 throw new InvalidBackupException(
                     $"The archived logs of the shards do not fit together: {mismatch}. The last time that can be recovered from "
-                    + $"{_backup.Location} is {complete}.");
+                    + $"{_backup.Location} is {lastComplete}.");
             }
 
-            _output.WriteLine($"Slots were moving then: {mismatch}. The data is recovered as of {complete} instead.");
+            _output.WriteLine($"Slots were moving then: {mismatch}. The data is recovered as of {lastComplete} instead.");
             file = Write(new RecoveryPoint(Timestamp: time), mayEndEarly: true);
         }
 
@@ -149,45 +136,26 @@ internal sealed class ArchiveRecovery
                 AddShardsKnownTo(shard);
             }
         });
-        if (_shards[0].Last is not null && parts == 0)
-        {
-            file.Dispose();
-            throw new InvalidBackupException($"Neither {_backup.Location} nor the log after it has slots of shard {_lostShard}.");
-        }
-
         if (_shards[0].Last is not null)
-            DeploymentBackupFormat.WriteHeader(file.Write, parts, isPartial: _lostShard is not null);
+            DeploymentBackupFormat.WriteHeader(file.Write, parts);
         file.Flush();
         return file;
 
         void WritePart(ShardReplay shard, PointInTimeView view, BackupFile.ChunkSink sink)
         {
-            var isOther = _lostShard is not null && view.Shard is not null && view.Shard.Id != _lostShard;
-            if (isOther || (shard.IsNew && view.Shard?.Owned.IsEmpty != false))
+            if (shard.IsNew && !shard.HasSlots)
                 return;
-            var entry = PointInTimeBackup.Describe(view.Position.Index, view.Timestamp);
-            _output.WriteLine($"Replayed the log{(view.Shard is { } own ? $" of shard {own.Id}" : "")} up to {entry}.");
-            if (view.Shard is null)
-            {
-                PointInTimeBackup.WriteSnapshot(view, sink);
-                return;
-            }
-
-            if (parts == 0)
+            if (parts == 0 && view.Shard is not null)
                 DeploymentBackupFormat.WriteHeader(sink, parts: 0); // The number follows when it is known.
-            PointInTimeBackup.WriteSnapshot(view, bytes => DeploymentBackupFormat.WriteFrame(sink, parts, bytes));
-            parts++;
+            shard.Write(view, parts++, sink);
         }
     }
 
-    /// <summary>A removed shard has handed all its data over, and the end of its log may never have been archived.</summary>
     private void AddShardsKnownTo(ShardReplay known)
     {
-        foreach (var listing in known.Last?.Directory.Shards.Where(static listing => !listing.IsRemoved) ?? [])
+        foreach (var listing in known.Last?.Directory.Shards ?? [])
         {
-            var isListed = _shards.Exists(shard => shard.Cluster == listing.Cluster);
-            var added = new ShardReplay(_backup, part: null, listing.Cluster, _lostShard, _output);
-            if (!isListed && !listing.MayBeReplacement && added.Segments is [{ First.Value: 1 }, ..])
+            if (!_shards.Exists(shard => shard.Cluster == listing.Cluster) && ShardReplay.OfAdded(_backup, listing, _output) is { } added)
                 _shards.Add(added);
         }
     }

@@ -7,8 +7,7 @@ namespace AkkaKv.Transfer;
 
 /// <summary>Replays the archived log of one store or shard, and compares the result with the servers' checksums on the way.</summary>
 /// <param name="part">The store's position in the backup; null for a shard that was added later, and so began empty.</param>
-/// <param name="lostShard">The only shard whose data is used; null for all.</param>
-internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluster, int? lostShard, TextWriter output)
+internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluster, TextWriter output)
 {
     private readonly LogArchive _archive = new(BackupSeries.Around(backup.Location), cluster);
 
@@ -29,13 +28,26 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     /// <summary>False for a shard that had no slots at the end of the last replay. The log of a removed shard ends for good.</summary>
     public bool HasSlots => !(Last?.Owned.IsEmpty ?? IsNew);
 
-    /// <summary>The shard's state at the end of the last replay.</summary>
+    /// <summary>The shard's state at the end of the last replay, even if that failed.</summary>
     public ShardState? Last { get; private set; }
 
     /// <summary>The last replay has every write that was acknowledged by this time.</summary>
     public long Until { get; private set; }
 
     private LogIndex Start => part is { } own ? backup.Parts[own].Position.Index : LogIndex.Zero;
+
+    public static List<ShardReplay> OfParts(BaseBackup backup, TextWriter output) =>
+        [.. backup.Parts.Select((head, part) => new ShardReplay(backup, part, head.Cluster, output))];
+
+    /// <summary>
+    /// Returns the replay of a shard that is not in the backup; null unless its whole log is archived. A removed shard has handed all its
+    /// data over, and is left out because the end of its log may never have been archived.
+    /// </summary>
+    public static ShardReplay? OfAdded(BaseBackup backup, ShardListing listing, TextWriter output) =>
+        listing is { IsRemoved: false, MayBeReplacement: false }
+        && new ShardReplay(backup, part: null, listing.Cluster, output) is { Segments: [{ First.Value: 1 }, ..] } added
+            ? added
+            : null;
 
     /// <param name="use">Receives the data at the recovery point.</param>
     /// <param name="mayEndEarly">True if the archive need not reach the recovery point.</param>
@@ -73,6 +85,19 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
         {
             throw OfflineValues.Translate(failure);
         }
+        catch (InvalidBackupException)
+        {
+            Last = state.Shard;
+            throw;
+        }
+    }
+
+    /// <summary>Writes the result of <see cref="Run"/>: a snapshot, or with shards, one part of a backup.</summary>
+    public void Write(PointInTimeView view, int number, BackupFile.ChunkSink sink)
+    {
+        var entry = PointInTimeBackup.Describe(view.Position.Index, view.Timestamp);
+        output.WriteLine($"Replayed the log{(view.Shard is { } own ? $" of shard {own.Id}" : "")} up to {entry}.");
+        PointInTimeBackup.WriteSnapshot(view, view.Shard is null ? sink : bytes => DeploymentBackupFormat.WriteFrame(sink, number, bytes));
     }
 
     private bool IsReached(KeyValueState state, RecoveryPoint end) => state.AppliedIndex.Value >= end.Index || Until >= end.Timestamp;
@@ -122,8 +147,7 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
         }
         catch (InvalidBackupException damage)
         {
-            var isUnused = lostShard is not null && state.Shard is { } shard && shard.Id != lostShard;
-            return isUnused || IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
+            return IsReached(state, end) ? null : throw Unrecoverable(damage.Message);
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class ShardFilling(BackupLocation source, ShardClient store, Tex
             throw new StoreUnchangedException(
                 $"The backup holds the data {backup.Origin}, and lacks the slots {TextFormat.Ranges(missing)}. "
                 + $"{StagingClient.Unchanged} Use another backup, or add --empty to give up their keys. "
-                + "`akkakv backup --from SERIES --until TIME` writes one of all shards from a series.");
+                + "To make a backup with all slots from a series, run `akkakv backup FILE --from SERIES --until TIME`.");
         }
 
         if (store.ReadMemory() is { Max: > 0 and var max, Setting: var setting } && needed > max)

@@ -40,7 +40,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await ArchiveFirstAsync(first);
 
         var spare = await StartSpareAsync();
-        await RunAsync(Replace(first, spare, Series), ExitCode.RuntimeFailure, $"lacks the slots {HashSlot.Of("b"u8)}", "backup --from");
+        await RunAsync(Replace(first, spare, Series), ExitCode.RuntimeFailure, $"lacks the slots {HashSlot.Of("b"u8)}", "--from SERIES");
         var time = Assert.Throws<InvalidBackupException>(() => Recover("end")).Message.Split(' ')[^1].TrimEnd('.');
         await RunAsync(["backup", Folder.At("earlier"), "--from", Series, "--until", time]);
         await RunAsync(Replace(first, spare, Folder.At("earlier")));
@@ -62,6 +62,24 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     }
 
     [HeavyFact]
+    public async Task Shard_that_is_in_the_backup_is_replaced_without_the_log_of_another()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await RunAsync(["backup", Series, "--servers", first.Server.Address]);
+        await second.Server.ExpectAsync("SET a later", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+        second.Server.Kill();
+        var others = Segments.Where(file => file.Contains(ClusterOf(first), StringComparison.Ordinal)).ToList();
+        Assert.NotEmpty(others);
+        others.ForEach(static file => File.WriteAllText(file, "damaged"));
+
+        var spare = await ReplaceSecondAsync(first);
+
+        Assert.Equal("later", spare.Server.Ask("GET a"));
+    }
+
+    [HeavyFact]
     public async Task Replacement_takes_no_keys_from_a_shard_whose_log_is_damaged()
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
@@ -74,6 +92,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await RunAsync(["shard", "move", $"{HashSlot.Of("b"u8)}", "1", "--servers", first.Server.Address]);
         await archiver.StopAsync();
         second.Server.Kill();
+        Assert.NotEmpty(damaged);
         damaged.ForEach(File.Delete);
 
         var spare = await ReplaceSecondAsync(first);
