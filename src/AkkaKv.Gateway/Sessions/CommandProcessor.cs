@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Blocking;
@@ -437,9 +436,6 @@ internal sealed class CommandProcessor : IDisposable
 
     private ProcessorStep Forward(Operation operation, RequestArguments arguments)
     {
-        // A full shard only caches the script. Shard 0 would store it, and send it here.
-        if (operation is ScriptLoad && _context.View.Status.Shortage is not null)
-            return Reroute(RoutingFlags.Forwarded);
         _forwarded ??= new ForwardedChange(_context, _limits, _definitions);
         if (_forwarded.Validate(operation, arguments) is { } error)
             return _current.Fail(error);

@@ -46,9 +46,10 @@ internal static class CommandRouter
             || client.HasAny(RoutingFlags.Slow | RoutingFlags.Escalated);
         var tier = isSlow ? ExecutionTier.ThreadPool : ExecutionTier.Inline;
 
-        // Applications load scripts on the fly, so SCRIPT LOAD also works in the client's shard alone.
+        // Applications load scripts on the fly, so SCRIPT LOAD also works in the client's shard alone. A full shard only caches the
+        // script, whereas shard 0 would store it and send it here.
         if (client.HasAny(RoutingFlags.ChangesDeployment)
-            && !(command is ScriptLoad && client.HasAny(RoutingFlags.InTransaction | RoutingFlags.Forwarded)))
+            && !(command is ScriptLoad && client.HasAny(RoutingFlags.InTransaction | RoutingFlags.Forwarded | RoutingFlags.FullShard)))
         {
             return new(RouteKind.Forwarded);
         }

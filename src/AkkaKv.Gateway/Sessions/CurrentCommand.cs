@@ -135,7 +135,7 @@ internal sealed class CurrentCommand(
         if (command is LocalCommand { IsSlow: { } isSlow } && isSlow(context, arguments))
             flags |= RoutingFlags.Slow;
         if (context.View.State.Shard is not null && DefinitionChanges.IsChange(command, arguments))
-            flags |= RoutingFlags.ChangesDeployment;
+            flags |= RoutingFlags.ChangesDeployment | (context.View.Status.Shortage is null ? 0 : RoutingFlags.FullShard);
         return flags;
     }
 }

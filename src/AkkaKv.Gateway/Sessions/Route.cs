@@ -96,4 +96,7 @@ internal enum RoutingFlags
 
     /// <summary>The command has been sent to shard 0, and is now to be executed in the client's own shard.</summary>
     Forwarded = 1 << 11,
+
+    /// <summary>Set only with <see cref="ChangesDeployment"/>: the client's shard lacks memory or disk space.</summary>
+    FullShard = 1 << 12,
 }
