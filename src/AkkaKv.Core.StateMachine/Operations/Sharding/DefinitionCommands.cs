@@ -126,19 +126,9 @@ internal sealed class ShardDefine() : ShardOperation(
             parts.Add(DefinitionPart.Of(cursor.KeyMemory[NameTree.HashBytes..], cursor.ValueMemory));
 
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
-        // Each part replaces a table, whose old version keeps its copied pages until it is reclaimed.
         foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
-        {
             Libraries.Remove(ref x, part.Name.Span);
-            x.Log.Databases.Reclaimer.Reclaim();
-        }
-
-        foreach (var part in parts)
-        {
-            Apply(ref x, part);
-            x.Log.Databases.Reclaimer.Reclaim();
-        }
-
+        foreach (var part in parts) Apply(ref x, part);
         ModuleTable.Definitions.Receive(ref x, parts, isComplete: basis == 0);
         x.Budget.ChargeBytes(offered.Bytes);
         x.SetTable(SystemTables.OfferedParts, default);

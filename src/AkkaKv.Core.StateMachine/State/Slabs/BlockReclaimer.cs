@@ -68,6 +68,16 @@ internal sealed class BlockReclaimer
         if (_retired.Capacity > RetainedCapacity) _retired.Capacity = RetainedCapacity;
     }
 
+    /// <summary>
+    /// Frees an object before its command ends, if it has just been retired. A command that still reads it must have a reference to it.
+    /// </summary>
+    public void ReclaimObject(SlabHeap heap, BlockAddress address)
+    {
+        if (!address.IsObject || _retired is not [.., var last] || last.Heap != heap || last.Address != address) return;
+        _retired.RemoveAt(_retired.Count - 1);
+        heap.Free(address);
+    }
+
     private void Free(List<RetiredBlock> blocks)
     {
         foreach (var (heap, address, _) in blocks)

@@ -25,5 +25,8 @@ internal static class SystemTableAccess
             keyspace.Write(target, ItemType.Hash, content.Elements, null, index, Item.NoExpiry, isChange: false, lineage);
         else if (target.Item is not null)
             keyspace.Remove(target.Item);
+
+        // One command may replace a table a million times, and each old version has the pages that the next one has copied.
+        if (target.Item is { } old) databases.Reclaimer.ReclaimObject(keyspace.Table.Heap, old.Location.Address);
     }
 }
