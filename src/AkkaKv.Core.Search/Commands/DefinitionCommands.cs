@@ -63,7 +63,7 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
         {
             // The index is created when the entry ends, together with all others that a script or a transaction has defined.
             var decoded = DefinitionCodec.Decode(encoded)!;
-            x.Log.Databases.UndoLog.Reserve(decoded.ObjectBytes + decoded.ParsedBytes);
+            x.Log.Databases.UndoLog.Reserve(decoded.HeapBytes);
             budget.Visit(DecodingsOfNew * decoded.ParsingWork);
         }
 

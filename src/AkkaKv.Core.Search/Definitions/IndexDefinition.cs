@@ -47,6 +47,9 @@ internal sealed record IndexDefinition
     /// <summary>The memory of this definition and of an empty index with it, apart from <see cref="ParsedBytes"/>.</summary>
     public long ObjectBytes { get; init; }
 
+    /// <summary>The whole memory of an empty index with this definition.</summary>
+    public long HeapBytes => ObjectBytes + ParsedBytes;
+
     public IndexOptions Options { get; init; }
 
     public TextRules Rules { get; init; } = TextRules.Unicode;

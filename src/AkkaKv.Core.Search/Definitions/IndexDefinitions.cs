@@ -26,6 +26,8 @@ internal sealed class IndexDefinitions : IDerivedDefinitions
 
     public bool DefineSame(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => new IndexEntry(one).DefinesSame(new IndexEntry(other));
 
+    public long DecodedBytesOf(ApplyContext log) => log.Databases.Indexes.Catalog.MeasureDefinitions();
+
     /// <summary>Drops all indexes and aliases. A shard keeps them, as the other shards do.</summary>
     public void OnFlushed(ref Execution x)
     {

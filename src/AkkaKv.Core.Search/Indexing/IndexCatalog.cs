@@ -30,6 +30,9 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
 
     private readonly List<LiveIndex> _dropped = [];
 
+    /// <summary>The memory of the definitions that the current entry has written, so that each is decoded only once.</summary>
+    private readonly Dictionary<byte[], long>.AlternateLookup<ReadOnlySpan<byte>> _measured = comparer.NewMap<long>();
+
     /// <summary>The indexes by their names and aliases; null until the first <see cref="Refresh"/>. Replaced, never modified.</summary>
     private volatile Dictionary<byte[], ListedIndex>? _published;
 
@@ -77,9 +80,19 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         return index;
     }
 
+    /// <summary>Returns the <see cref="IndexDefinition.HeapBytes"/> of all indexes that the table lists now.</summary>
+    public long MeasureDefinitions()
+    {
+        var sum = 0L;
+        for (var cursor = (_definitions.Find()?.Elements ?? default).First; cursor.IsFound; cursor.MoveNext())
+            if (new IndexEntry(cursor.Value) is { IsAlias: false } entry) sum += Measure(NameTree.At(cursor), entry.Content);
+        return sum;
+    }
+
     /// <summary>Follows the table. Returns true if the indexes may have changed.</summary>
     public bool Refresh()
     {
+        _measured.Dictionary.Clear();
         if (_dropped.Count > 0) _dropped.RemoveAll(TryDetach);
         var definitions = _definitions.Find();
         if (_source == (definitions, databases.First.Table)) return false;
@@ -108,6 +121,13 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         // Creating thousands of indexes would otherwise spend most of its time here.
         if (hasDropped || _attached.Count != All.Count + _dropped.Count) DropUnlisted();
         return true;
+    }
+
+    private long Measure(ReadOnlySpan<byte> name, ReadOnlySpan<byte> encoded)
+    {
+        if (Find(name)?.Index is { } index && encoded.SequenceEqual(index.Encoded)) return index.Definition.HeapBytes;
+        if (!_measured.TryGetValue(encoded, out var bytes)) _measured[encoded] = bytes = DefinitionCodec.Decode(encoded)!.HeapBytes;
+        return bytes;
     }
 
     private void DropUnlisted()

@@ -28,6 +28,9 @@ internal interface IDerivedDefinitions
     /// <summary>Returns true if two values are equal after <see cref="ToShared"/>.</summary>
     bool DefineSame(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other);
 
+    /// <summary>Returns the memory that the fields take beside their table, even in a store without keys.</summary>
+    long DecodedBytesOf(ApplyContext log);
+
     /// <summary>Follows a flush of database 0.</summary>
     void OnFlushed(ref Execution x);
 

@@ -1,7 +1,10 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
@@ -46,9 +49,50 @@ public sealed class DefinitionLimitTests : IDisposable
         Assert.Equal(Refused, reply);
         Assert.Empty(new DefinitionSet(_shards[0].State).ChangesSince(before, Features.Current));
         Converge();
-        Assert.InRange(_shards[1].State.StoredBytes, Half / 2, 3 * Half);
+        Assert.InRange(_shards[1].State.StoredBytes + _shards[1].State.Indexes.Catalog.MeasureDefinitions(), Half / 2, 3 * Half);
         _shards.Reload(0);
         Assert.Equal(Refused, Define(_shards[0], kind, count - 1));
+    }
+
+    [Theory]
+    [InlineData("FT.CREATE i# PREFIX 1 none: SCHEMA", "f# TAG")]
+    [InlineData("FT.CREATE i# ON JSON PREFIX 1 none: SCHEMA", "$.a.b.c.d.e.f.g.h.i.j.k.l.m.n AS f# TAG")]
+    [InlineData("FT.ALTER base# SCHEMA ADD", "f# TAG")]
+    public void Index_counts_with_what_it_takes_when_it_is_decoded(string command, string field)
+    {
+        var schema = string.Join(' ', Enumerable.Range(0, 100).Select(i => field.Replace("#", $"{i}")));
+        for (var i = 0; i < 100; i++) Assert.Equal("OK", _shards[0].Do("FT.CREATE", $"base{i}", "SCHEMA", "tag", "TAG"));
+
+        var replies = Enumerable.Range(0, 100).Select(i => _shards[0].Do($"{command.Replace("#", $"{i}")} {schema}".Split(' ')));
+
+        Assert.Equal(["OK", Refused], replies.Distinct());
+        Converge();
+        Assert.InRange(_shards[1].State.Indexes.Catalog.All.Sum(static listed => listed.Index.Definition.HeapBytes), Half / 2, Half);
+    }
+
+    [Fact]
+    public void Indexes_of_one_entry_count_as_those_of_earlier_ones()
+    {
+        var apart = _shards[0].Copy();
+        var fitting = Enumerable.Range(0, 30).Count(i => Define(apart, "index", i) == "OK");
+        for (var i = 0; i < fitting - 2; i++) Define(_shards[0], "index", i);
+
+        _shards[0].Run(writer => Enumerable.Range(fitting - 2, 3).ToList().ForEach(i => writer.Add(CommandFor("index", i))));
+
+        Assert.EndsWith(Refused, _shards[0].LastResults, StringComparison.Ordinal);
+        Assert.Equal(fitting, _shards[0].State.Indexes.Catalog.All.Count);
+    }
+
+    [Fact]
+    public void Index_of_a_restricted_user_is_limited_too()
+    {
+        Assert.Null(new User("app").Change(["on", "+@all", "~x*"], out var user));
+
+        var replies = Enumerable.Range(0, 30)
+            .Select(i => DefinitionChanges.AsUser(OperationTable.Get<FtCreate>(), RandomCommands.ArgumentsOf(CommandFor("index", i)), user))
+            .Select(request => _shards[0].Run(writer => writer.Write(OperationTable.Find(request.Arguments)!, request.Arguments, Half)));
+
+        Assert.Equal(["OK", Refused], replies.Distinct());
     }
 
     [Fact]
@@ -92,10 +136,14 @@ public sealed class DefinitionLimitTests : IDisposable
         Assert.InRange(_shards[1 - shard].State.ScriptsKept.MemoryBytes, Half * 9 / 10, Half * 11 / 10);
     }
 
-    [Fact]
-    public void Store_without_shards_has_no_such_limit()
+    [Theory]
+    [InlineData(FeatureLevel.Current, false)]
+    [InlineData(FeatureLevel.V7, true)]
+    public void Store_without_shards_or_below_level_8_has_no_such_limit(int level, bool isShard)
     {
-        var store = TestLog.AtLevel(FeatureLevel.Current);
+        var store = TestLog.AtLevel(level);
+        using var deployment = new TestDeployment(0);
+        if (isShard) deployment.Add(store);
         Limit(store, Half);
 
         Assert.All(Enumerable.Range(0, 200), i => Assert.Equal($"\"l{i}\"", Define(store, "library", i)));
@@ -107,8 +155,10 @@ public sealed class DefinitionLimitTests : IDisposable
         log.RunInternal(writer => SetMemoryLimits.Write(writer, new MemoryLimits(servers, EvictionPolicy.NoEviction, 0, 0, 0)));
     }
 
+    private static string Define(TestLog log, string kind, int i) => log.Do(CommandFor(kind, i));
+
     /// <summary>The table of functions repeats the library's name for each, so "functions" takes far more memory than its source.</summary>
-    private static string Define(TestLog log, string kind, int i) => log.Do(kind switch
+    private static string[] CommandFor(string kind, int i) => kind switch
     {
         "library" => ["FUNCTION", "LOAD", $"#!lua name=l{i}\nredis.register_function('f{i}', function() end) --{Padding}"],
         "functions" =>
@@ -117,7 +167,7 @@ public sealed class DefinitionLimitTests : IDisposable
             $"#!lua name=l{i}{Padding[..190]}\nfor n = 1, 200 do redis.register_function('f{i}_' .. n, function() end) end",
         ],
         _ => ["FT.CREATE", $"i{i}", "PREFIX", "1", Padding, "SCHEMA", "tag", "TAG"],
-    });
+    };
 
     private void Converge() => _shards.RunUntil(() => _shards.Shard(0).Definitions.Version == _shards.Shard(1).Definitions.Version);
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
@@ -32,7 +31,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("reads past freeze", "I16")
         {
-            InShards = Replacing(Variant.Of<ShardFreeze>(static (ref x, _) => Run<ShardFreeze>(ref x), KeySpec.None)),
+            InShards = Replacing(Variant<ShardFreeze>(static (ref x, _) => Run<ShardFreeze>(ref x), KeySpec.None)),
             FirstSeed = 3,
         },
         new("own without waiting for the clock", "I17")
@@ -42,41 +41,41 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("stale directory is believed", "I1[67]")
         {
-            InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)),
+            InShards = Replacing(Variant<ShardLearn>(BelieveDirectory)),
             FirstSeed = 2,
         },
         new("writes accepted while frozen", "I17")
         {
             InShards = Replacing(
-                Variant.Of<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant.Of<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
+                Variant<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
             FirstSeed = 3,
         },
         new("deleted key is not sent", "I17")
         {
-            InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
+            InShards = Replacing(Variant<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
             FirstSeed = 3,
         },
         new("patch is not applied", "I17")
         {
-            InShards = Replacing(Variant.Of<ShardAppend>(static (ref x, _) => AppendWithoutPatches<DataType>(ref x))),
+            InShards = Replacing(Variant<ShardAppend>(static (ref x, _) => AppendWithoutPatches<DataType>(ref x))),
             FirstSeed = 2,
         },
         new("patch of a document, filter or sketch is not applied", "I17")
         {
-            InShards = Replacing(Variant.Of<ShardAppend>(static (ref x, _) => AppendWithoutPatches<ModuleType>(ref x))),
+            InShards = Replacing(Variant<ShardAppend>(static (ref x, _) => AppendWithoutPatches<ModuleType>(ref x))),
             UsesModuleTypes = true,
         },
         new("removed shard accepts moves", "I17: shard 2 has left")
         {
-            InShards = Replacing(Variant.Of<ShardImport>(ImportAsMember)),
+            InShards = Replacing(Variant<ShardImport>(ImportAsMember)),
             Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
         },
         new("late definitions are applied", "I18")
         {
-            InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)),
+            InShards = Replacing(Variant<ShardDefine>(DefineInAnyOrder)),
             FirstSeed = 4,
         },
-        new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
+        new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant<ShardRecipients>(ListNoRecipients)) },
         new("silent shard counts as confirmed", "I20")
         {
             Misread = static (call, reply) =>
@@ -85,9 +84,16 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("loaded scripts have no limit", "S6: .* beyond its memory")
         {
-            InShards = Replacing(Variant.Of<ScriptLoad>(LoadWithoutLimit)),
+            InShards = Replacing(Variant<ScriptLoad>(LoadWithoutLimit)),
             Plan = DeploymentScenarios.SmallHeaps,
             Scenario = DeploymentScenarios.ScriptsAreLoadedWithoutEnd,
+        },
+        new("indexes have no limit", "S6: .* beyond its memory")
+        {
+            // The gate recognizes a change of indexes by its type, which the variant lacks.
+            InShards = Replacing(Variant<FtCreate>(static (ref x, _) => Run<FtCreate>(ref x))),
+            Plan = DeploymentScenarios.SmallHeaps,
+            Scenario = DeploymentScenarios.IndexesAreCreatedWithoutEnd,
         },
         new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
         new("query forgets the default dialect", "I21: .* had reached") { ForgetsDialect = true, UsesSearch = true, FirstSeed = 2 },
@@ -99,12 +105,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("dead target holds up other moves", "liveness")
         {
-            InShards = Replacing(Variant.Of<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
+            InShards = Replacing(Variant<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
             Scenario = DeploymentScenarios.TargetNeverReturns,
         },
         new("dead source holds up other moves", "liveness")
         {
-            InShards = Replacing(Variant.Of<ShardDiscard>(static (ref x, _) => x.Reply.Ok())),
+            InShards = Replacing(Variant<ShardDiscard>(static (ref x, _) => x.Reply.Ok())),
             Scenario = DeploymentScenarios.SourceNeverReturns,
         },
         new("time limit refuses a released move", "liveness")
@@ -115,25 +121,25 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("sealed copy of a lost shard is dropped", "I1[79]")
         {
-            InShards = Replacing(Variant.Of<ShardAbandon>(AbandonSealedCopy)),
+            InShards = Replacing(Variant<ShardAbandon>(AbandonSealedCopy)),
             Plan = LostShardRun.Plan,
             Scenario = static deployment => LostShardRun.LoseSourceAfterSeal(deployment),
         },
         new("aborted copy of a lost shard is kept", "I16")
         {
-            InShards = Replacing(Variant.Of<ShardAbandon>(KeepAnySealedCopy)),
+            InShards = Replacing(Variant<ShardAbandon>(KeepAnySealedCopy)),
             Plan = LostShardRun.Plan,
             Scenario = static deployment => LostShardRun.LoseSourceAfterAnAbort(deployment, isReleased: true),
         },
         new("new shard 0 takes outdated definitions", "I1[89]")
         {
-            InShards = Replacing(Variant.Of<ShardOffer>(OfferAnyVersion)),
+            InShards = Replacing(Variant<ShardOffer>(OfferAnyVersion)),
             Plan = LostShardRun.Plan,
             Scenario = LostShardRun.LoseShardZeroAfterAChange,
         },
         new("outdated store keeps serving", "liveness: .* slots that have moved on")
         {
-            InShards = Replacing(Variant.Of<ShardLearn>(LearnWithoutSuspending)),
+            InShards = Replacing(Variant<ShardLearn>(LearnWithoutSuspending)),
             Plan = DeploymentPlan.Quiet(stores: 5),
             Scenario = LostShardRun.RecoverOutdatedData,
         },
@@ -298,27 +304,22 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     private static void Run<T>(ref Execution x)
         where T : Operation => OperationTable.Get<T>().Run(ref x);
 
-    private static Mutant Replacing(params Operation[] variants) => Mutant.None with
+    private static Mutant Replacing(params AlteredCommand[] variants) =>
+        Mutant.None with { Operations = AlteredCommand.Replacing(variants) };
+
+    /// <summary>Returns a command that behaves differently at a shard, or marks other keys.</summary>
+    private static AlteredCommand Variant<T>(Behaviour behaviour, KeySpec? keys = null)
+        where T : Operation
     {
-        Operations = new OperationSet([.. variants.UnionBy(OperationTable.All, static operation => operation.Code)], FeatureLevel.Current),
-    };
+        return new AlteredCommand(OperationTable.Get<T>(), RunAtShard, keys);
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_bySlot")]
-    private static extern ref Dictionary<int, Dictionary<KeyName, WriteKind>> WritesOf(WriteTracker tracker);
-
-    /// <summary>A command that behaves differently at a shard, or marks other keys.</summary>
-    private sealed class Variant(Operation original, Behaviour behaviour, KeySpec keys)
-        : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, keys)
-    {
-        public override int Level => original.Level;
-
-        public static Variant Of<T>(Behaviour behaviour, KeySpec? keys = null)
-            where T : Operation => new(OperationTable.Get<T>(), behaviour, keys ?? OperationTable.Get<T>().Keys);
-
-        internal override void Run(ref Execution x)
+        void RunAtShard(ref Execution x, Operation original)
         {
             if (x.Log.Shard is { } shard) behaviour(ref x, shard);
             else original.Run(ref x);
         }
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_bySlot")]
+    private static extern ref Dictionary<int, Dictionary<KeyName, WriteKind>> WritesOf(WriteTracker tracker);
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
@@ -130,6 +131,22 @@ internal static class DeploymentScenarios
             throw new SafetyViolationException($"S6: {other} has received scripts beyond its memory");
     }
 
+    /// <summary>Clients create indexes with short definitions, each field of which takes at least 300 bytes in every shard.</summary>
+    public static void IndexesAreCreatedWithoutEnd(SimulatedDeployment deployment)
+    {
+        const int Fields = 50, FieldBytes = 300;
+        deployment.Assemble();
+        var (first, other) = (deployment.Stores[0], deployment.Stores[1]);
+        var schema = string.Join(' ', Enumerable.Range(0, Fields).Select(static field => $"f{field} TAG"));
+        for (var index = 0; index < 30; index++) TryExecute(deployment, first, $"FT.CREATE i{index} PREFIX 1 none: SCHEMA {schema}");
+        deployment.Settle();
+        var data = other.Data!;
+        var received = data.Indexes.Catalog.All.Count;
+        if (received == 0) throw new SafetyViolationException($"{other} has received no index");
+        if (received * Fields * FieldBytes > data.MemoryLimits!.Value.Servers.Heap.CommandBytes)
+            throw new SafetyViolationException($"S6: {other} has received indexes beyond its memory");
+    }
+
     /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>
     public static void TargetIsFull(SimulatedDeployment deployment, string policy)
     {
@@ -178,9 +195,14 @@ internal static class DeploymentScenarios
 
     private static void Execute(SimulatedDeployment deployment, SimulatedShard store, string command)
     {
+        if (!TryExecute(deployment, store, command)) throw new SafetyViolationException($"{store} refuses a write of its own clients");
+    }
+
+    private static bool TryExecute(SimulatedDeployment deployment, SimulatedShard store, string command)
+    {
         bool? isExecuted = null;
         store.Submit(store.Leader!, command, result => isExecuted = result);
         deployment.RunUntil(() => isExecuted is null ? "a write is not answered" : null);
-        if (isExecuted == false) throw new SafetyViolationException($"{store} refuses a write of its own clients");
+        return isExecuted == true;
     }
 }

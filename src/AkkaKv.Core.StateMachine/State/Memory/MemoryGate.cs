@@ -66,8 +66,8 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to their allowance by themselves.
         var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
-        var isChecked = isClientWrite
-            && (MayPassHardLimit(command, isLarge: large is not null, use) || DefinitionLimit.Applies(context, command));
+        var definitionsBefore = isClientWrite ? DefinitionLimit.MeasureBefore(context, command) : null;
+        var isChecked = definitionsBefore is not null || (isClientWrite && MayPassHardLimit(command, isLarge: large is not null, use));
         if (isClientWrite && context.IsFull && IsRefusedWhenFull(command))
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
@@ -76,7 +76,7 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         {
             Apply(operation, large, ref x);
         }
-        else if (ApplyWithinLimits(command, large, use, ref x) is { } error)
+        else if (ApplyWithinLimits(operation, large, use, definitionsBefore, ref x) is { } error)
         {
             if (waits) return false;
             x.Reply.Error(error);
@@ -128,10 +128,9 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     /// Returns the error if the command has grown the data, its always-resident part or the definitions too far; otherwise null. After an
     /// error it is rolled back, and has no reply.
     /// </summary>
-    private string? ApplyWithinLimits(in OperationFrame command, LargeCommandLimits? large, in MemoryUse use, ref Execution x)
+    private string? ApplyWithinLimits(
+        Operation operation, LargeCommandLimits? large, in MemoryUse use, long? definitionsBefore, ref Execution x)
     {
-        var operation = command.Operation;
-        long? definitionsBefore = DefinitionLimit.Applies(context, command) ? DefinitionLimit.BytesOf(context) : null;
         var before = UnboundedBytes();
         var offloadableBefore = use.IsTiered ? context.Databases.Tiers.OffloadableBytes : 0;
         var alwaysResidentGrowthMax = use.AlwaysResidentGrowthBytes;
