@@ -97,6 +97,7 @@ internal sealed record Features
         DumpsShortBackLengths = true,
         KeepsScriptsWhole = true,
         LimitsDefinitions = true,
+        CopiesSmallerCode = true,
     };
 
     /// <summary>The features of the highest level that this build supports.</summary>
@@ -285,6 +286,9 @@ internal sealed record Features
 
     /// <summary>A deployment keeps to the <see cref="Sharding.DefinitionLimit"/>.</summary>
     public bool LimitsDefinitions { get; private init; }
+
+    /// <summary>The merge of <see cref="Staging.StagedCode"/> copies the smaller side, and only if that fits into memory.</summary>
+    public bool CopiesSmallerCode { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -1,11 +1,9 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
-using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Staging;
 
@@ -26,7 +24,7 @@ internal static class StagedDefinitions
     public static bool TryCommit(ref Execution x, StagingArea area, bool holdsExpiry, UserList? users)
     {
         if (!RequireMergeable(ref x, area)) return false;
-        if (MergesCode(x, area)) MergeCode(ref x, area);
+        if (StagedCode.IsMerged(x, area)) StagedCode.Merge(ref x, area);
         var kept = new List<(SystemTable Table, HashValue Content)>();
         foreach (var table in CasesOf(x, area).SelectMany(SystemTables.KeptIn))
             if (table.Level <= x.Features.Level) kept.Add((table, x.GetTable(table)));
@@ -44,27 +42,16 @@ internal static class StagedDefinitions
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
         if (x.Features.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
-        if (!MergesCode(x, area)) return true;
-        var (libraries, functions) = (area.GetTable(SystemTables.Libraries), area.GetTable(SystemTables.Functions));
-        var scripts = area.GetTable(SystemTables.LoadedScripts).Count + area.GetTable(SystemTables.RecentScripts).Count;
-        if (!x.Log.IsOffThread && functions.Count + scripts > InlineMergesMax)
+        if (!StagedCode.IsMerged(x, area)) return true;
+        if (!x.Log.IsOffThread && StagedCode.CountWork(x, area) > InlineMergesMax)
         {
             x.Budget.RefuseAsTooLarge();
             return false;
         }
 
-        var owners = x.GetTable(SystemTables.Functions);
-        for (var function = functions.Elements.First; function.IsFound; function.MoveNext())
-        {
-            if (owners.Find(NameTree.At(function)) is not { IsFound: true } owner || libraries.Find(owner.Value).IsFound) continue;
-            x.Reply.Error(
-                $"ERR the function '{BoundedText.Quote(NameTree.At(function))}' of the staged library "
-                + $"'{BoundedText.Quote(function.Value)}' already exists in the library '{BoundedText.Quote(owner.Value)}'; "
-                + "nothing was changed");
-            return false;
-        }
-
-        return true;
+        if (StagedCode.FindRefusal(x, area) is not { } error) return true;
+        x.Reply.Error(error);
+        return false;
     }
 
     /// <summary>Returns the cases that apply to a commit. It is charged for a table once for each case that keeps the table.</summary>
@@ -99,25 +86,5 @@ internal static class StagedDefinitions
         var table = ModuleTable.Definitions.Table;
         if (x.Shard is { Id: > 0 }) return x.GetTable(table);
         return ModuleTable.Definitions.Merge(area.Mode == StagingMode.Replace ? default : x.GetTable(table), area.GetTable(table));
-    }
-
-    private static bool MergesCode(in Execution x, StagingArea area) =>
-        x.Features.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
-
-    /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
-    private static void MergeCode(ref Execution x, StagingArea area)
-    {
-        var libraries = area.GetTable(SystemTables.Libraries);
-        var (loaded, recent) = (area.GetTable(SystemTables.LoadedScripts), area.GetTable(SystemTables.RecentScripts));
-
-        // A function may move from one library to another, so all old libraries are removed before any new one is added.
-        for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
-            Libraries.Remove(ref x, NameTree.At(library));
-        for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
-            Libraries.Add(ref x, NameTree.At(library), library.Value);
-        for (var script = loaded.Elements.First; script.IsFound; script.MoveNext())
-            x.TryLoad(ScriptId.FromBytes(NameTree.At(script)), script.Value);
-        for (var script = recent.Elements.First; script.IsFound; script.MoveNext())
-            x.CacheScript(ScriptId.FromBytes(NameTree.At(script)), script.Value);
     }
 }
