@@ -3,7 +3,7 @@ namespace AkkaKv.Simulation;
 /// <summary>Servers come and go under faults. No write is lost or doubled, no read is stale, and every change completes.</summary>
 public sealed class MembershipScheduleTests
 {
-    [Theory]
+    [HeavyTheory]
     [InlineData(1, 12, 80)]
     [InlineData(3, 20, 160)]
     public void No_schedule_with_changing_servers_violates_an_invariant(int founders, int usual, int inLongRun)

@@ -249,13 +249,13 @@ public sealed class ScenarioTests
     [InlineData("withdrawn requests keep waiting")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 
-    [Theory]
+    [HeavyTheory]
     [InlineData("resident values evict cold keys")]
     [InlineData("any server switches tiering")]
     [InlineData("an entry does not wait for a repair")]
     public void Broken_tiering_rule_is_caught(string mutant) => AssertCaught(mutant);
 
-    [Theory]
+    [HeavyTheory]
     [InlineData("a script's live memory includes cached code")]
     [InlineData("a full store refuses each call of a script")]
     [InlineData("a document is indexed with its server's own memory")]

@@ -101,7 +101,7 @@ public sealed class StreamDumpTests
     }
 
     /// <summary>The corrupted payloads have valid checksums. None of them may crash a server.</summary>
-    [Fact]
+    [HeavyFact]
     public void Corrupted_payloads_are_rejected_or_restored()
     {
         var random = new TestRandom(7);

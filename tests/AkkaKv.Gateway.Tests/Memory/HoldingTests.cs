@@ -43,7 +43,7 @@ public sealed class HoldingTests(ITestOutputHelper output)
         Array.FindAll(Holding.All, static holding => LongRun.IsOn || LimitedKinds.Contains(holding.Name)),
         LongRun.Cases([(ManyClients, ShortNameBytes)], [(1, ShortNameBytes), (1, LongNameBytes), (ManyClients, LongNameBytes)]));
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Loads))]
     public void What_clients_hold_is_counted_until_they_leave(string kind, int clients, int nameBytes) =>
         Check(Array.Find(Holding.All, holding => holding.Name == kind)!, clients, nameBytes, limitBytes: 1 << 30);

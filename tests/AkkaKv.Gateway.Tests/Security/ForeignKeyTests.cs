@@ -33,7 +33,7 @@ public sealed class ForeignKeyTests
     private static readonly Lazy<List<List<RouteStep>>> Scripts =
         new(static () => [.. RouteScenario.Small.Select(static scenario => scenario.Steps), .. Attempts.Select(RouteScenario.StepsOf)]);
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(Sent.Alone)]
     [InlineData(Sent.WithoutLease)]
     [InlineData(Sent.InMulti)]

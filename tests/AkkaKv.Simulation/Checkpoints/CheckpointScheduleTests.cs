@@ -47,7 +47,7 @@ public sealed class CheckpointScheduleTests
         Assert.Empty(expected.Concat(["all preloaded", "some preloaded", "returned file"]).Except(events));
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Mutants))]
     public void Mutant_is_caught_by_one_of_these_schedules(string name)
     {

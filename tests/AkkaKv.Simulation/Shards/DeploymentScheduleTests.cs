@@ -65,7 +65,7 @@ public sealed class DeploymentScheduleTests
         Assert.True(coverage is { Moves: > 2, MergedQueries: > 100, RepeatedQueries: > 5 }, $"Too little coverage: {coverage}");
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Mutants))]
     public void Mutant_is_caught_and_the_product_passes_its_scenario(string name)
     {

@@ -25,7 +25,7 @@ public sealed class LivenessTests
         Assert.DoesNotContain("EXPIRE DiskFull", events);
     }
 
-    [Fact]
+    [HeavyFact]
     public void Deletions_are_applied_when_no_checkpoint_fits()
     {
         new LivenessSchedule(seed: 1, Mutant.None).RunWithoutSpace();
@@ -34,7 +34,7 @@ public sealed class LivenessTests
         AssertWaitsForEver(new LivenessSchedule(seed: 1, mutant).RunWithoutSpace, "Checkpoint");
     }
 
-    [Fact]
+    [HeavyFact]
     public void Mutant_that_waits_for_a_stalled_backup_is_caught() =>
         AssertWaitsForEver(new LivenessSchedule(seed: 6, With(new MutantRules { WaitsForReaders = true })).Run, "DiskSpace");
 

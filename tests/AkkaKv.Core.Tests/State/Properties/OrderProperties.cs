@@ -19,7 +19,7 @@ public sealed class OrderProperties
 
     /// <param name="names">The number of different names.</param>
     /// <param name="stringOdds">One in so many names is no integer.</param>
-    [Theory]
+    [HeavyTheory]
     [InlineData(false, 8, 2)]
     [InlineData(false, 300, 1)]
     [InlineData(false, 720, 1)]

@@ -45,7 +45,7 @@ public class RosterModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(result.IsComplete);
     }
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(MutantBounds))]
     public void Mutant_has_a_violation_within_bounds_in_which_the_protocol_has_none(
         string mutant, string owners, string targets, int settled, string violation)
