@@ -151,11 +151,14 @@ internal sealed class ArchiveRecovery
         }
     }
 
+    /// <summary>A removed shard has handed all its data over, and the end of its log may never have been archived.</summary>
     private void AddShardsKnownTo(ShardReplay known)
     {
-        foreach (var listing in known.Last?.Directory.Shards ?? [])
+        foreach (var listing in known.Last?.Directory.Shards.Where(static listing => !listing.IsRemoved) ?? [])
         {
-            if (!_shards.Exists(shard => shard.Cluster == listing.Cluster) && ShardReplay.OfAdded(_backup, listing, _output) is { } added)
+            var isListed = _shards.Exists(shard => shard.Cluster == listing.Cluster);
+            var added = new ShardReplay(_backup, part: null, listing.Cluster, _output);
+            if (!isListed && !listing.MayBeReplacement && added.Segments is [{ First.Value: 1 }, ..])
                 _shards.Add(added);
         }
     }

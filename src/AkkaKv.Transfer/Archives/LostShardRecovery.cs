@@ -1,4 +1,4 @@
-using AkkaKv.Core.Sharding;
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Transfer;
@@ -11,62 +11,48 @@ internal static class LostShardRecovery
 {
     /// <summary>Returns the backup to read.</summary>
     /// <param name="source">A series, or a backup, which is read as it is.</param>
+    /// <param name="cluster">The store that the deployment lists for the shard.</param>
     /// <exception cref="IOException">The series does not have the shard's data, or is damaged.</exception>
-    public static BackupLocation Resolve(BackupLocation source, int shard, TextWriter output)
+    public static BackupLocation Resolve(BackupLocation source, int shard, ClusterId cluster, TextWriter output)
     {
         if (!source.IsSeries)
             return source;
         var backup = ArchiveRecovery.Choose(new BackupSeries(source), RecoveryPoint.End, output);
-        var stores = ShardReplay.OfParts(backup, output);
-        if (!stores.Exists(static store => store.HasEntries))
+        var saved = ShardReplay.OfParts(backup, output);
+        var listed = saved.Find(store => store.Cluster == cluster) ?? new ShardReplay(backup, part: null, cluster, output);
+        if (!listed.HasEntries && !saved.Exists(static store => store.HasEntries))
             return backup.Location;
-
-        var lost = Find(backup, stores, shard, output) ?? throw Missing();
-        var file = LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink => lost.Run(RecoveryPoint.End, view => Write(view, sink)));
+        var file = TryReplay(listed, shard) ?? TryReplay(FindPredecessor(backup, saved, shard), shard)
+            ?? throw new InvalidBackupException(
+                $"Neither {backup.Location} nor the log after it has the data of shard {shard}. {ShardFilling.SeriesAdvice}");
         return backup.Location with { Replayed = file };
-
-        void Write(PointInTimeView view, BackupFile.ChunkSink sink)
-        {
-            if (lost.IsNew && !lost.HasSlots)
-                throw Missing();
-            if (view.Shard is not null)
-                DeploymentBackupFormat.WriteHeader(sink, parts: 1, isPartial: true);
-            lost.Write(view, number: 0, sink);
-        }
-
-        InvalidBackupException Missing() => new($"Neither {backup.Location} nor the log after it has slots of shard {shard}.");
     }
 
-    /// <summary>Returns null if the series has no store of the shard.</summary>
-    private static ShardReplay? Find(BaseBackup backup, List<ShardReplay> stores, int shard, TextWriter output)
+    /// <summary>Returns the shard's store in a backup. One without shards has all slots.</summary>
+    private static ShardReplay? FindPredecessor(BaseBackup backup, List<ShardReplay> saved, int shard)
     {
         var parts = BackupFile.Read(backup.Location, static _ => new SnapshotReader(loadsItems: false)).Parts;
-        if (stores.Where((_, part) => parts[part].Shard?.Id == shard).FirstOrDefault() is { } saved)
-            return saved;
-
-        // The shard was added after the backup, so only the log of another one names its store.
-        foreach (var store in stores)
-        {
-            if (ReadLastState(store) is not { } state)
-                return store; // It has no shards yet, and so has all slots.
-            if (state.Directory.Shards.ElementAtOrDefault(shard) is { } listing)
-                return listing.Cluster == store.Cluster ? store : ShardReplay.OfAdded(backup, listing, output);
-        }
-
-        return null;
+        return saved.Where((_, part) => (parts[part].Shard?.Id ?? shard) == shard).FirstOrDefault();
     }
 
-    private static ShardState? ReadLastState(ShardReplay store)
+    /// <summary>Returns null for a store that has no data of the shard, such as that of an interrupted replacement.</summary>
+    private static FileStream? TryReplay(ShardReplay? store, int shard)
     {
-        try
+        if (store is null)
+            return null;
+        var file = LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink => store.Run(RecoveryPoint.End, view =>
         {
-            store.Run(RecoveryPoint.End, static _ => { });
-        }
-        catch (InvalidBackupException)
-        {
-            // The entries before the damage may suffice.
-        }
-
-        return store.Last;
+            if (view.Shard?.Id is { } id && id != shard)
+                return;
+            if (store.IsNew && view.Shard is not { IsSuspended: false, Owned.IsEmpty: false })
+                return;
+            if (view.Shard is not null)
+                DeploymentBackupFormat.WriteHeader(sink, parts: 1, isPartial: true);
+            store.Write(view, number: 0, sink);
+        }));
+        if (file.Length > 0)
+            return file;
+        file.Dispose();
+        return null;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
     /// <summary>False for a shard that had no slots at the end of the last replay. The log of a removed shard ends for good.</summary>
     public bool HasSlots => !(Last?.Owned.IsEmpty ?? IsNew);
 
-    /// <summary>The shard's state at the end of the last replay, even if that failed.</summary>
+    /// <summary>The shard's state at the end of the last replay.</summary>
     public ShardState? Last { get; private set; }
 
     /// <summary>The last replay has every write that was acknowledged by this time.</summary>
@@ -38,16 +38,6 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
 
     public static List<ShardReplay> OfParts(BaseBackup backup, TextWriter output) =>
         [.. backup.Parts.Select((head, part) => new ShardReplay(backup, part, head.Cluster, output))];
-
-    /// <summary>
-    /// Returns the replay of a shard that is not in the backup; null unless its whole log is archived. A removed shard has handed all its
-    /// data over, and is left out because the end of its log may never have been archived.
-    /// </summary>
-    public static ShardReplay? OfAdded(BaseBackup backup, ShardListing listing, TextWriter output) =>
-        listing is { IsRemoved: false, MayBeReplacement: false }
-        && new ShardReplay(backup, part: null, listing.Cluster, output) is { Segments: [{ First.Value: 1 }, ..] } added
-            ? added
-            : null;
 
     /// <param name="use">Receives the data at the recovery point.</param>
     /// <param name="mayEndEarly">True if the archive need not reach the recovery point.</param>
@@ -84,11 +74,6 @@ internal sealed class ShardReplay(BaseBackup backup, int? part, ClusterId cluste
         catch (ColdValueException failure)
         {
             throw OfflineValues.Translate(failure);
-        }
-        catch (InvalidBackupException)
-        {
-            Last = state.Shard;
-            throw;
         }
     }
 

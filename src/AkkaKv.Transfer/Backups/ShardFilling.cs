@@ -8,6 +8,9 @@ namespace AkkaKv.Transfer;
 /// <summary>Copies the keys of some slots from a backup into the empty store that replaces a lost shard.</summary>
 internal sealed class ShardFilling(BackupLocation source, ShardClient store, TextWriter output) : IDisposable
 {
+    public const string SeriesAdvice =
+        "To make a backup with all slots from a series, run `akkakv backup FILE --from SERIES --until TIME`.";
+
     private readonly Stream _content = source.Open();
 
     /// <summary>Verifies that the backup is whole, has the slots, and fits. It changes nothing.</summary>
@@ -24,8 +27,7 @@ internal sealed class ShardFilling(BackupLocation source, ShardClient store, Tex
         {
             throw new StoreUnchangedException(
                 $"The backup holds the data {backup.Origin}, and lacks the slots {TextFormat.Ranges(missing)}. "
-                + $"{StagingClient.Unchanged} Use another backup, or add --empty to give up their keys. "
-                + "To make a backup with all slots from a series, run `akkakv backup FILE --from SERIES --until TIME`.");
+                + $"{StagingClient.Unchanged} Use another backup, or add --empty to give up their keys. {SeriesAdvice}");
         }
 
         if (store.ReadMemory() is { Max: > 0 and var max, Setting: var setting } && needed > max)

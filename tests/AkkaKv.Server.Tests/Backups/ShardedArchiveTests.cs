@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
@@ -77,6 +78,39 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         var spare = await ReplaceSecondAsync(first);
 
         Assert.Equal("later", spare.Server.Ask("GET a"));
+    }
+
+    [HeavyFact]
+    public async Task Shard_that_is_lost_twice_between_backups_gets_the_data_of_its_last_store()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await RunAsync(["backup", Series, "--servers", first.Server.Address]);
+        await archiver.StopAsync();
+        second.Server.Kill();
+        var backups = Directory.GetFiles(Series);
+        var successor = await ReplaceSecondAsync(first);
+        await successor.Server.ExpectAsync("SET a successor", "+OK");
+        await ArchiveOnceAsync(first.Server);
+        successor.Server.Kill();
+        Directory.GetFiles(Series).Except(backups).ToList().ForEach(File.Delete);
+
+        var spare = await ReplaceSecondAsync(first);
+
+        Assert.Equal("successor", spare.Server.Ask("GET a"));
+    }
+
+    [HeavyFact]
+    public async Task Store_that_never_had_the_data_of_its_shard_is_passed_over_for_that_in_the_backup()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await RunAsync(["backup", Series, "--servers", first.Server.Address]);
+        await second.Server.ExpectAsync("SET a later", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+
+        var replayed = LostShardRecovery.Resolve(BackupArgument.Parse(Series), shard: 1, new ClusterId(Guid.NewGuid()), TextWriter.Null);
+
+        Assert.Equal("later"u8, Assert.Single(BackupFile.Read(replayed, static _ => new SnapshotReader()).Parts).Find("a"u8)!.Value);
     }
 
     [HeavyFact]

@@ -37,7 +37,8 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
             throw new IOException($"{mismatch} Nothing was changed.");
         using var filling = Backup is null || !IsBlank(facts.Report)
             ? null
-            : new ShardFilling(LostShardRecovery.Resolve(BackupArgument.Parse(Backup), id, output), store, output);
+            : new ShardFilling(
+                LostShardRecovery.Resolve(BackupArgument.Parse(Backup), id, view.Directory.Shards[id].Cluster, output), store, output);
         filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss, IgnoresClock);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
