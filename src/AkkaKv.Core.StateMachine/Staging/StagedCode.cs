@@ -12,8 +12,12 @@ namespace AkkaKv.Core.Staging;
 /// </summary>
 internal static class StagedCode
 {
-    public const string MemoryError = "OOM the staged scripts and functions cannot be merged with those of the store; nothing was changed. "
-        + "Run SCRIPT FLUSH or FUNCTION FLUSH first, or give the servers more memory";
+    /// <summary>For OOM, <c>restore</c> would advise a higher limit or FLUSHALL.</summary>
+    public const string MemoryError = "ERR too little memory to merge the staged scripts and functions with those of the store; nothing "
+        + "was changed. Run SCRIPT FLUSH or FUNCTION FLUSH first";
+
+    /// <summary>A page of elements, and the nodes above it.</summary>
+    private const int InsertionBytes = 4096;
 
     private static readonly SystemTable[] ScriptTables = [SystemTables.LoadedScripts];
     private static readonly SystemTable[] LibraryTables = [SystemTables.Libraries, SystemTables.Functions];
@@ -96,20 +100,18 @@ internal static class StagedCode
         return x.Features.CopiesSmallerCode && surplus > 0;
     }
 
-    /// <summary>Returns by how much the merge grows the tables that it copies into.</summary>
+    /// <summary>
+    /// Returns the most memory that the merge takes. Each insertion copies pages of the larger side, whose originals the area or a snapshot
+    /// may still hold.
+    /// </summary>
     private static long CopiedBytes(in Execution x, StagingArea area, SystemTable[] tables)
     {
         var (bytes, isOwnCopied) = (0L, IsOwnCopied(x, area, tables));
         foreach (var table in tables)
         {
             var (from, into) = isOwnCopied ? (x.GetTable(table), area.GetTable(table)) : (area.GetTable(table), x.GetTable(table));
-            for (var field = from.Elements.First; field.IsFound; field.MoveNext())
-            {
-                var replaced = into.Find(NameTree.At(field));
-                bytes += !replaced.IsFound ? field.Key.Length + field.Value.Length
-                    : isOwnCopied ? 0
-                    : Math.Max(0, field.Value.Length - replaced.Value.Length);
-            }
+            if (from.IsEmpty) continue;
+            bytes += Tree.HeapBytesOf(from.Elements.Bytes + Math.Min(into.Elements.Bytes, from.Count * InsertionBytes));
         }
 
         return bytes;

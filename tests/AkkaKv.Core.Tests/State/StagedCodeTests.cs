@@ -33,7 +33,7 @@ public sealed class StagedCodeTests
     [InlineData("FUNCTION")]
     public void Merge_that_does_not_fit_changes_nothing_and_succeeds_after_a_flush(string flushed)
     {
-        var store = Filled(FeatureLevel.Current, "own", 30);
+        var store = Filled(FeatureLevel.Current, "own", 25);
         var commit = Stage(Filled(FeatureLevel.Current, "staged", 40), store);
         LeaveNoRoom(store);
         var before = RandomHistory.CodeOf(store.State);
@@ -46,13 +46,14 @@ public sealed class StagedCodeTests
     }
 
     [Fact]
-    public void Code_that_the_store_has_already_needs_no_room()
+    public void Short_scripts_count_with_the_pages_that_their_insertion_copies()
     {
-        var store = Filled(FeatureLevel.Current, "own", 100);
-        var commit = Stage(store, store);
+        var store = TestLog.AtLevel(FeatureLevel.Current);
+        for (var i = 0; i < 500; i++) store.Do("SCRIPT", "LOAD", $"return {i}");
+        var commit = Stage(Filled(FeatureLevel.Current, "staged", 100), store);
         LeaveNoRoom(store);
 
-        Assert.Equal("0", store.Do(commit));
+        Assert.Equal("-" + StagedCode.MemoryError, store.Do(commit));
     }
 
     /// <summary>Returns a store with scripts and libraries of 10 KB, and a library that every such store has in another version.</summary>
