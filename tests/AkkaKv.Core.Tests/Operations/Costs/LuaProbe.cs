@@ -57,6 +57,8 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
 
     private static readonly LuaEnvironment Environment = CreateEnvironment();
 
+    private static readonly LuaScript Oversized = LuaScript.Compile("pcall(string.rep, 'x', 2 ^ 31)");
+
     [ThreadStatic]
     private static LuaBody? _onMark;
 
@@ -121,6 +123,7 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
                 // The first mark receives the kilobytes that the values take. It uses up what the statement is not meant to have.
                 if (lacksMemory) call.Keep(LuaValue.Nil, (int)(limits.Bytes - (1024 * call.Integer(0)) - ScarceBytes));
                 call.Work(call.StepsLeft - ((long)Repetitions * StepsPerByte * size));
+                ExceedLimitOnce();
             }
 
             start = Read(call);
@@ -130,6 +133,17 @@ internal sealed partial record LuaProbe(string Statement, string[] Operands)
     }
 
     public override string ToString() => $"{Statement} with {string.Join(", ", Operands)}";
+
+    /// <summary>
+    /// A run ends at a limit with one exception. That takes three times as long if large values have displaced the runtime's unwinder from
+    /// the CPU caches, which would look like work in proportion to the size.
+    /// </summary>
+    private static void ExceedLimitOnce()
+    {
+        var machine = new LuaMachine(Environment);
+        machine.Begin(new LuaLimits(StepsMax, Limits.OrdinaryMemoryBytesMax));
+        Assert.Equal(LuaStatus.OutOfMemory, machine.Run(Oversized).Status);
+    }
 
     private static LuaEnvironment CreateEnvironment()
     {
