@@ -20,11 +20,15 @@ internal static class LostShardRecovery
         var backup = ArchiveRecovery.Choose(new BackupSeries(source), RecoveryPoint.End, output);
         var saved = ShardReplay.OfParts(backup, output);
         var listed = saved.Find(store => store.Cluster == cluster) ?? new ShardReplay(backup, part: null, cluster, output);
-        if (!listed.HasEntries && !saved.Exists(static store => store.HasEntries))
+        var hasLog = listed.HasEntries || saved.Exists(static store => store.HasEntries);
+        if (hasLog && TryReplay(listed, shard) is { } newest)
+            return backup.Location with { Replayed = newest };
+        if (listed.IsNew)
+            output.WriteLine($"The series has no data of the last store of shard {shard}. Any writes that it accepted are missing.");
+        if (!hasLog)
             return backup.Location;
-        var file = TryReplay(listed, shard) ?? TryReplay(FindPredecessor(backup, saved, shard), shard)
-            ?? throw new InvalidBackupException(
-                $"Neither {backup.Location} nor the log after it has the data of shard {shard}. {ShardFilling.SeriesAdvice}");
+        var file = TryReplay(FindPredecessor(backup, saved, shard), shard) ?? throw new InvalidBackupException(
+            $"Neither {backup.Location} nor the log after it has the data of shard {shard}. {ShardFilling.SeriesAdvice}");
         return backup.Location with { Replayed = file };
     }
 

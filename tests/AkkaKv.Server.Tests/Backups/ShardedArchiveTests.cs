@@ -108,8 +108,10 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await archiver.WaitUntilStoredAsync();
         await archiver.StopAsync();
 
-        var replayed = LostShardRecovery.Resolve(BackupArgument.Parse(Series), shard: 1, new ClusterId(Guid.NewGuid()), TextWriter.Null);
+        using var output = new StringWriter();
+        var replayed = LostShardRecovery.Resolve(BackupArgument.Parse(Series), shard: 1, new ClusterId(Guid.NewGuid()), output);
 
+        Assert.Contains("no data of the last store of shard 1", output.ToString());
         Assert.Equal("later"u8, Assert.Single(BackupFile.Read(replayed, static _ => new SnapshotReader()).Parts).Find("a"u8)!.Value);
     }
 
