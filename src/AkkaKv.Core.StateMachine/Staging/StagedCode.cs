@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Staging;
 /// </summary>
 internal static class StagedCode
 {
-    /// <summary>For OOM, <c>restore</c> would advise a higher limit or FLUSHALL.</summary>
+    /// <summary>The prefix is ERR, because for OOM <c>restore</c> advises a higher limit or FLUSHALL, which may not help.</summary>
     public const string MemoryError = "ERR too little memory to merge the staged scripts and functions with those of the store; nothing "
         + "was changed. Run SCRIPT FLUSH or FUNCTION FLUSH first";
 
