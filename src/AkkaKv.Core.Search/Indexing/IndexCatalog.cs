@@ -80,11 +80,11 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         return index;
     }
 
-    /// <summary>Returns the <see cref="IndexDefinition.HeapBytes"/> of all indexes that the table lists now.</summary>
-    public long MeasureDefinitions()
+    /// <summary>Returns the <see cref="IndexDefinition.HeapBytes"/> of all indexes in the live table, or in a staged one.</summary>
+    public long MeasureDefinitions(Tree table)
     {
         var sum = 0L;
-        for (var cursor = (_definitions.Find()?.Elements ?? default).First; cursor.IsFound; cursor.MoveNext())
+        for (var cursor = table.First; cursor.IsFound; cursor.MoveNext())
             if (new IndexEntry(cursor.Value) is { IsAlias: false } entry) sum += Measure(NameTree.At(cursor), entry.Content);
         return sum;
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 
 namespace AkkaKv.Core.Sharding;
@@ -26,6 +27,18 @@ internal sealed record ShardDirectory(ClusterId Deployment, ImmutableArray<Shard
 
     /// <summary>Returns the directory of a deployment whose only shard is the given one.</summary>
     public static ShardDirectory Of(ShardListing only) => new(only.Cluster, [only], SlotMap.Initial, MovePlan.Initial);
+
+    /// <summary>A store may found a deployment again, and the removed shards of its earlier one must not pass for the new ones.</summary>
+    public ShardDirectory FoundedAt(LogIndex index)
+    {
+        var bytes = Deployment.Value.ToByteArray();
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, BinaryPrimitives.ReadInt64LittleEndian(bytes) ^ index.Value);
+        return this with { Deployment = new ClusterId(new Guid(bytes)) };
+    }
+
+    /// <summary>Returns true for the first store of shard 0, of whose id <see cref="FoundedAt"/> keeps the second half.</summary>
+    public bool WasFoundedBy(ClusterId store) =>
+        Deployment.Value.ToByteArray().AsSpan(sizeof(long)).SequenceEqual(store.Value.ToByteArray().AsSpan(sizeof(long)));
 
     public ShardDirectory With(int shard, ShardListing listing) => this with { Shards = Shards.SetItem(shard, listing) };
 

@@ -42,6 +42,12 @@ internal static class StagedDefinitions
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
         if (x.Features.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
+        if (DefinitionLimit.PreventsCommit(x.Log, area))
+        {
+            x.Reply.Error(DefinitionLimit.TotalError);
+            return false;
+        }
+
         if (!StagedCode.IsMerged(x, area)) return true;
         if (!x.Log.IsOffThread && StagedCode.CountWork(x, area) > InlineMergesMax)
         {

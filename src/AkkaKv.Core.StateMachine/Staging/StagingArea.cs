@@ -89,11 +89,11 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     public AreaImage ToImage() => new(Id, Mode, Deadline, Offset, Checksum, _items.Open);
 
     /// <summary>Returns one of the area's own system tables.</summary>
-    public HashValue GetTable(SystemTable table)
-    {
-        var item = databases.Find(Databases.SystemDatabase)?.LookupForWrite(table.Name, timestamp: 0).Item;
-        return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, timestamp: 0);
-    }
+    public HashValue GetTable(SystemTable table) =>
+        HashValue.Of((FindTable(table) as CollectionItem)?.Elements ?? default, null, timestamp: 0);
+
+    /// <inheritdoc cref="IWholeState.FindTable"/>
+    public Item? FindTable(SystemTable table) => databases.Find(Databases.SystemDatabase)?.LookupForWrite(table.Name, timestamp: 0).Item;
 
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {

@@ -34,7 +34,7 @@ internal sealed class StagingClient : IDisposable
 
     private readonly long _id = (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
     private readonly ImmutableArray<ServerAddress> _servers;
-    private readonly StagingMode _mode;
+    private readonly object[] _begin;
     private readonly ServerRotation _connection;
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
@@ -52,10 +52,10 @@ internal sealed class StagingClient : IDisposable
     private StagingClient(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
         _servers = servers;
-        _mode = mode;
-        _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
         object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
-        var chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
+        _begin = ["STAGE", "BEGIN", _id, .. option];
+        _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
+        var chunkBytes = (int)Require(Send(ShortTimeout, _begin)).Integer;
         _chunkBytes = new LoggedValueLimit(chunkBytes).Bytes ?? ChunkBytesAfterShortage;
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
@@ -111,12 +111,11 @@ internal sealed class StagingClient : IDisposable
         return ShardReport.Parse(Require(replies[1])).State;
     }
 
-    /// <summary>Throws if the servers would refuse a commit now: the area is gone, or clients have added keys or functions.</summary>
+    /// <summary>Throws if a commit would fail now: the area is gone, clients have added keys, or the definitions do not fit.</summary>
     public void RequireCommittable()
     {
         SendBeforeCommit("STAGE", "RENEW", _id);
-        if (_mode == StagingMode.IntoEmpty)
-            SendBeforeCommit("STAGE", "BEGIN", _id);
+        SendBeforeCommit(_begin);
     }
 
     /// <summary>Sends everything that has been staged so far.</summary>

@@ -49,7 +49,7 @@ public sealed class DefinitionLimitTests : IDisposable
         Assert.Equal(Refused, reply);
         Assert.Empty(new DefinitionSet(_shards[0].State).ChangesSince(before, Features.Current));
         Converge();
-        Assert.InRange(_shards[1].State.StoredBytes + _shards[1].State.Indexes.Catalog.MeasureDefinitions(), Half / 2, 3 * Half);
+        Assert.InRange(_shards[1].State.StoredBytes + DecodedBytesOf(_shards[1]), Half / 2, 3 * Half);
         _shards.Reload(0);
         Assert.Equal(Refused, Define(_shards[0], kind, count - 1));
     }
@@ -67,7 +67,7 @@ public sealed class DefinitionLimitTests : IDisposable
 
         Assert.Equal(["OK", Refused], replies.Distinct());
         Converge();
-        Assert.InRange(_shards[1].State.Indexes.Catalog.All.Sum(static listed => listed.Index.Definition.HeapBytes), Half / 2, Half);
+        Assert.InRange(DecodedBytesOf(_shards[1]), Half / 2, Half);
     }
 
     [Fact]
@@ -149,6 +149,55 @@ public sealed class DefinitionLimitTests : IDisposable
         Assert.All(Enumerable.Range(0, 200), i => Assert.Equal($"\"l{i}\"", Define(store, "library", i)));
     }
 
+    [Theory]
+    [InlineData("script", 150)]
+    [InlineData("library", 150)]
+    [InlineData("fields", 45)]
+    public void Restore_beyond_the_limit_is_refused_before_the_commit_and_has_no_effect(string kind, int fitting)
+    {
+        Assert.Equal("0", _shards[0].Do(Stage(kind, fitting, "REPLACE").Commit));
+        var before = new DefinitionSet(_shards[0].State);
+
+        foreach (var (count, mode) in new (int, string[])[] { (2 * fitting, ["REPLACE"]), (fitting, []) })
+        {
+            var restore = Stage(kind, count, mode);
+            Assert.All([restore.Begin, restore.Commit], command => Assert.Equal("-" + DefinitionLimit.TotalError, _shards[0].Do(command)));
+        }
+
+        Assert.Empty(new DefinitionSet(_shards[0].State).ChangesSince(before, Features.Current));
+        Converge();
+    }
+
+    [Fact]
+    public void Deployment_beyond_the_limit_accepts_a_restore_that_does_not_grow_it()
+    {
+        Limit(_shards[0], 100 * Half);
+        Assert.Equal("0", _shards[0].Do(Stage("script", 500, "REPLACE").Commit));
+        Limit(_shards[0], Half);
+
+        Assert.Equal("0", _shards[0].Do(Stage("script", 0).Commit));
+        Assert.Equal("0", _shards[0].Do(Stage("script", 500, "REPLACE").Commit));
+        Assert.Equal("-" + DefinitionLimit.TotalError, _shards[0].Do(Stage("script", 510, "REPLACE").Commit));
+    }
+
+    [Fact]
+    public void Store_beyond_the_limit_founds_no_deployment_until_it_is_emptied()
+    {
+        var store = TestLog.AtLevel(FeatureLevel.Current);
+        Limit(store, Half);
+        for (var i = 0; i < 300; i++) Define(store, "script", i);
+        string[] create = ["SHARD", "CREATE", TestLog.Text(ShardEncoder.Encode(TestShards.Listing(0)))];
+
+        Assert.Equal("-" + DefinitionLimit.TotalError, store.Do(create));
+        Assert.Null(store.State.Shard);
+
+        store.Do("SCRIPT", "FLUSH");
+        Assert.Equal("OK", store.Do(create));
+    }
+
+    private static long DecodedBytesOf(TestLog log) =>
+        log.State.Indexes.Catalog.All.Sum(static listed => listed.Index.Definition.HeapBytes);
+
     private static void Limit(TestLog log, long half, long dataBytes = 100 * Half)
     {
         var servers = new ServerLimits(0, 0, 0, new HeapLimit(dataBytes, CommandBytes: 2 * half));
@@ -161,6 +210,8 @@ public sealed class DefinitionLimitTests : IDisposable
     private static string[] CommandFor(string kind, int i) => kind switch
     {
         "library" => ["FUNCTION", "LOAD", $"#!lua name=l{i}\nredis.register_function('f{i}', function() end) --{Padding}"],
+        "script" => ["SCRIPT", "LOAD", $"return {i} --{Padding}"],
+        "fields" => ["FT.CREATE", $"i{i}", "SCHEMA", .. Enumerable.Range(0, 100).SelectMany(static field => new[] { $"f{field}", "TAG" })],
         "functions" =>
         [
             "FUNCTION", "LOAD",
@@ -168,6 +219,14 @@ public sealed class DefinitionLimitTests : IDisposable
         ],
         _ => ["FT.CREATE", $"i{i}", "PREFIX", "1", Padding, "SCHEMA", "tag", "TAG"],
     };
+
+    /// <summary>Stages the backup of a store without shards at shard 0.</summary>
+    private TestRestore Stage(string kind, int count, params string[] mode)
+    {
+        var source = TestLog.AtLevel(FeatureLevel.Current);
+        for (var i = 0; i < count; i++) Define(source, kind, i);
+        return new TestRestore(_shards[0].State.AppliedIndex.Value, mode, TestRestore.RecordsOf(source.State)).StageIn(_shards[0]);
+    }
 
     private void Converge() => _shards.RunUntil(() => _shards.Shard(0).Definitions.Version == _shards.Shard(1).Definitions.Version);
 }

@@ -77,15 +77,8 @@ public sealed class StagedCodeTests
     }
 
     /// <summary>Returns the command that commits the staged data.</summary>
-    private static string[] Stage(TestLog source, TestLog store)
-    {
-        const int ChunkBytes = 100_000;
-        var restore = new TestRestore(1, [], TestRestore.RecordsOf(source.State));
-        store.Do(restore.Begin);
-        for (var at = 0; at < restore.Records.Length; at += ChunkBytes)
-            store.Do(restore.Append(at, Math.Min(ChunkBytes, restore.Records.Length - at)));
-        return restore.Commit;
-    }
+    private static string[] Stage(TestLog source, TestLog store) =>
+        new TestRestore(1, [], TestRestore.RecordsOf(source.State)).StageIn(store).Commit;
 
     /// <summary>Makes the store full. A commit may then copy 400 KB.</summary>
     private static void LeaveNoRoom(TestLog log)

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Search.Commands;
 using AkkaKv.Core.Sharding;
@@ -84,9 +85,15 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("loaded scripts have no limit", "S6: .* beyond its memory")
         {
-            InShards = Replacing(Variant<ScriptLoad>(LoadWithoutLimit)),
+            InShards = Replacing(Variant<ScriptLoad>(RunWithoutLimit<ScriptLoad>)),
             Plan = DeploymentScenarios.SmallHeaps,
             Scenario = DeploymentScenarios.ScriptsAreLoadedWithoutEnd,
+        },
+        new("restored libraries have no limit", "S6: .* beyond its memory")
+        {
+            InShards = Replacing(Variant<StageCommit>(RunWithoutLimit<StageCommit>)),
+            Plan = DeploymentScenarios.SmallHeaps,
+            Scenario = DeploymentScenarios.ManyLibrariesAreRestored,
         },
         new("indexes have no limit", "S6: .* beyond its memory")
         {
@@ -289,10 +296,11 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         Run<ShardOffer>(ref x);
     }
 
-    private static void LoadWithoutLimit(ref Execution x, ShardState shard)
+    private static void RunWithoutLimit<T>(ref Execution x, ShardState shard)
+        where T : Operation
     {
         x.Log.Gate = null;
-        Run<ScriptLoad>(ref x);
+        Run<T>(ref x);
     }
 
     private static void LearnWithoutSuspending(ref Execution x, ShardState shard)

@@ -1,7 +1,11 @@
+using System.Buffers;
+using System.Text;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
@@ -126,9 +130,30 @@ internal static class DeploymentScenarios
         deployment.Assemble();
         var (first, other) = (deployment.Stores[0], deployment.Stores[1]);
         for (var script = 0; script < 150; script++) Execute(deployment, first, $"SCRIPT LOAD return({script})--{new string('x', 3_000)}");
-        deployment.Settle();
-        if (other.Data!.ScriptsKept.MemoryBytes > other.Data.Parts.MemoryLimits.Published!.Value.Servers.Heap.CommandBytes)
-            throw new SafetyViolationException($"S6: {other} has received scripts beyond its memory");
+        RequireCodeToFit(deployment, other);
+    }
+
+    /// <summary>A backup with more libraries than a full shard could hold is restored.</summary>
+    public static void ManyLibrariesAreRestored(SimulatedDeployment deployment)
+    {
+        deployment.Assemble();
+        var (first, records) = (deployment.Stores[0], new ArrayBufferWriter<byte>());
+        var writer = new RecordWriter((record, _) => records.Write(record));
+        Execute(deployment, first, "STAGE BEGIN 1 REPLACE");
+        for (var library = 0; library < 100; library++)
+        {
+            var source = $"#!lua name=l{library}\nredis.register_function('f{library}', function() end) --{new string('x', 3_000)}";
+            var (offset, load) = (records.WrittenCount, new OwnedRequest("FUNCTION", Bytes("LOAD"), Bytes(source)));
+            writer.Write(0, OperationTable.Find(load.Arguments)!, load.Arguments);
+            var record = records.WrittenSpan[offset..].ToArray();
+            deployment.Submit(first, new OwnedRequest("STAGE", Bytes("APPEND"), Bytes("1"), Bytes($"{offset}"), record));
+        }
+
+        TryExecute(deployment, first, $"STAGE COMMIT 1 {records.WrittenCount} {Crc32C.Compute(records.WrittenSpan)}");
+        Execute(deployment, first, "STAGE END 1");
+        RequireCodeToFit(deployment, deployment.Stores[1]);
+
+        static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
     }
 
     /// <summary>Clients create indexes with short definitions, each field of which takes at least 300 bytes in every shard.</summary>
@@ -191,6 +216,13 @@ internal static class DeploymentScenarios
             var pairs = some.Select(key => $"{{{HashSlot.TagFor(slot)}}}{key} {new string('v', valueBytes)}");
             Execute(deployment, store, $"MSET {string.Join(' ', pairs)}");
         }
+    }
+
+    private static void RequireCodeToFit(SimulatedDeployment deployment, SimulatedShard store)
+    {
+        deployment.Settle();
+        if (store.Data!.ScriptsKept.MemoryBytes > store.Data.MemoryLimits!.Value.Servers.Heap.CommandBytes)
+            throw new SafetyViolationException($"S6: {store} has received scripts or libraries beyond its memory");
     }
 
     private static void Execute(SimulatedDeployment deployment, SimulatedShard store, string command)

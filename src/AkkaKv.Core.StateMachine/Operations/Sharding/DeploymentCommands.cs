@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -13,19 +12,12 @@ internal sealed class ShardCreate() : ShardOperation(
 
     private protected override string? RunOutsideDeployment(ref Execution x)
     {
+        if (DefinitionLimit.PreventsDeployment(x.Log)) return DefinitionLimit.TotalError;
         var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = false };
         var directory = ShardDirectory.Of(listing);
-        if (x.Features.HasShardRepair) directory = directory with { Deployment = Mix(listing.Cluster, x.Index) };
+        if (x.Features.HasShardRepair) directory = directory.FoundedAt(x.Index);
         x.Log.Shard = new ShardState(0, directory);
         return null;
-    }
-
-    /// <summary>A store may found a deployment again, and the removed shards of its earlier one must not pass for the new ones.</summary>
-    private static ClusterId Mix(ClusterId cluster, LogIndex index)
-    {
-        var bytes = cluster.Value.ToByteArray();
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, BinaryPrimitives.ReadInt64LittleEndian(bytes) ^ index.Value);
-        return new ClusterId(new Guid(bytes));
     }
 }
 

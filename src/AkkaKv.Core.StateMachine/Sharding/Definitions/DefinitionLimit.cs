@@ -1,6 +1,7 @@
 using AkkaKv.Core.Modules;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Sharding;
@@ -14,29 +15,51 @@ internal static class DefinitionLimit
     public const string Error = "OOM the functions and indexes would be too large to be copied to all shards; nothing was changed. "
         + "Delete some, or give the servers more memory";
 
+    /// <summary>The prefix is ERR, because for OOM <c>restore</c> advises a higher limit or FLUSHALL, which would not help.</summary>
+    public const string TotalError = "ERR the scripts, functions and indexes would be too large to be copied to all shards; nothing was "
+        + "changed. Give the servers more memory, or run SCRIPT FLUSH in the store that has them";
+
     /// <summary>Returns the size of the libraries and indexes if a command may grow them, and they are limited; otherwise null.</summary>
     public static long? MeasureBefore(ApplyContext log, in OperationFrame command) =>
-        log is { Shard.Id: 0, Features.LimitsDefinitions: true } && MayGrow(command) ? BytesOf(log) : null;
+        log is { Shard.Id: 0, Features.LimitsDefinitions: true } && MayGrow(command) ? LibraryAndIndexBytesOf(log, log.FindTable) : null;
 
     /// <summary>Returns true if a command has grown the libraries and indexes, and they are now too large.</summary>
     /// <param name="before">The result of <see cref="MeasureBefore"/>.</param>
-    public static bool IsExceeded(ApplyContext log, long before) => BytesOf(log) > Math.Max(before, HalfOf(log));
+    public static bool IsExceeded(ApplyContext log, long before) =>
+        LibraryAndIndexBytesOf(log, log.FindTable) > Math.Max(before, HalfOf(log));
 
     /// <summary>Returns true if this store may keep another script until SCRIPT FLUSH.</summary>
     public static bool HasRoomForScript(ApplyContext log, int bytes) =>
         log is not { Shard: not null, Features.LimitsDefinitions: true, Gate: not null }
-        || BytesOf(log, SystemTables.LoadedScripts) + BytesOf(log, SystemTables.UnsharedScripts) + bytes <= HalfOf(log);
+        || BytesOf(log, log.FindTable, SystemTables.LoadedScripts, SystemTables.UnsharedScripts) + bytes <= HalfOf(log);
+
+    /// <summary>Returns true if a store outside a deployment has too many definitions to become shard 0.</summary>
+    public static bool PreventsDeployment(ApplyContext log) =>
+        log is { Features.LimitsDefinitions: true, Gate: not null } && TotalOf(log, log.FindTable) > 2 * HalfOf(log);
+
+    /// <summary>Returns true if an area may grow the definitions too far. One that the store has too counts twice in a merge.</summary>
+    public static bool PreventsCommit(ApplyContext log, StagingArea area)
+    {
+        if (log is not { Shard.Id: 0, Features.LimitsDefinitions: true, Gate: not null }) return false;
+        var own = TotalOf(log, log.FindTable);
+        return (area.Mode == StagingMode.Replace ? 0 : own) + TotalOf(log, area.FindTable) > Math.Max(own, 2 * HalfOf(log));
+    }
 
     private static bool MayGrow(in OperationFrame command) => command.Operation is FunctionLoad or FunctionRestore
         || (DefinitionChanges.FindIndexChange(command.Operation, command.Arguments) is Operation change
             && change.Is(CommandFlags.DenyOutOfMemory));
 
     /// <summary>The users have a fixed limit of their own.</summary>
-    private static long BytesOf(ApplyContext log) => BytesOf(log, SystemTables.Libraries) + BytesOf(log, SystemTables.Functions)
-        + BytesOf(log, ModuleTable.Definitions.Table) + ModuleTable.Definitions.DecodedBytesOf(log);
+    private static long TotalOf(ApplyContext log, Func<SystemTable, Item?> find) =>
+        BytesOf(log, find, SystemTables.LoadedScripts) + LibraryAndIndexBytesOf(log, find);
+
+    private static long LibraryAndIndexBytesOf(ApplyContext log, Func<SystemTable, Item?> find) =>
+        BytesOf(log, find, SystemTables.Libraries, SystemTables.Functions, ModuleTable.Definitions.Table)
+        + ModuleTable.Definitions.DecodedBytesOf(log, (find(ModuleTable.Definitions.Table) as CollectionItem)?.Elements ?? default);
 
     /// <summary>Scripts have a half of their own, so that a client that loads ever new ones cannot block other changes.</summary>
     private static long HalfOf(ApplyContext log) => log.Gate!.Use.Heap.CommandBytes / 2;
 
-    private static long BytesOf(ApplyContext log, SystemTable table) => log.FindTable(table)?.Memory.At(log.Features) ?? 0;
+    private static long BytesOf(ApplyContext log, Func<SystemTable, Item?> find, params SystemTable[] tables) =>
+        tables.Sum(table => find(table)?.Memory.At(log.Features) ?? 0);
 }

@@ -20,6 +20,16 @@ internal sealed record TestRestore(long Id, string[] Mode, byte[] Records, param
         1, ["REPLACE"], RecordsOf(state),
         state.Users is { } users ? ["USERS", TestLog.Text(UserArgument.Encode(users, Features.Current))] : []);
 
+    /// <summary>Sends everything but the commit.</summary>
+    public TestRestore StageIn(TestLog store)
+    {
+        const int ChunkBytes = 100_000;
+        store.Do(Begin);
+        for (var at = 0; at < Records.Length; at += ChunkBytes)
+            store.Do(Append(at, Math.Min(ChunkBytes, Records.Length - at)));
+        return this;
+    }
+
     /// <summary>Returns the records for a backup of a state, followed by commands as an append-only file has them.</summary>
     public static byte[] RecordsOf(
         KeyValueState state, int fragmentElements = 1024, params IEnumerable<(int Database, string[] Command)> tail)
