@@ -59,7 +59,20 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
     }
 
     /// <summary>Leaves out archived objects, which cannot be read.</summary>
-    public IEnumerable<string> List(string directory, string? after = null)
+    public IEnumerable<string> List(string directory, string? after = null) => ListNames(directory, after, static page =>
+        from entry in page.S3Objects ?? []
+        where entry.StorageClass != S3StorageClass.Glacier && entry.StorageClass != S3StorageClass.DeepArchive
+        select entry.Key);
+
+    public IEnumerable<string> ListDirectories(string directory) =>
+        ListNames(directory, after: null, static page => page.CommonPrefixes ?? []).Select(static name => name.TrimEnd('/'));
+
+    public void Delete(string path) => Delete(S3Address.Parse(path), CancellationToken.None);
+
+    private static string Describe(Exception failure) =>
+        failure is OperationCanceledException ? "The backup was interrupted." : $"{failure.Message.TrimEnd('.')}.";
+
+    private IEnumerable<string> ListNames(string directory, string? after, Func<ListObjectsV2Response, IEnumerable<string>> keysOf)
     {
         var address = S3Address.Parse(directory);
         var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = address.Key, Delimiter = "/" };
@@ -68,22 +81,12 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
         do
         {
             var page = s3.Run($"list {directory}", token => s3.Client.ListObjectsV2Async(request, token), CancellationToken.None);
-            foreach (var entry in page.S3Objects ?? [])
-            {
-                var isArchived = entry.StorageClass == S3StorageClass.Glacier || entry.StorageClass == S3StorageClass.DeepArchive;
-                if (!isArchived && entry.Key.StartsWith(address.Key, StringComparison.Ordinal))
-                    yield return entry.Key[address.Key.Length..];
-            }
-
+            foreach (var key in keysOf(page).Where(key => key.StartsWith(address.Key, StringComparison.Ordinal)))
+                yield return key[address.Key.Length..];
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (!string.IsNullOrEmpty(request.ContinuationToken));
     }
-
-    public void Delete(string path) => Delete(S3Address.Parse(path), CancellationToken.None);
-
-    private static string Describe(Exception failure) =>
-        failure is OperationCanceledException ? "The backup was interrupted." : $"{failure.Message.TrimEnd('.')}.";
 
     /// <summary>Returns why a step has failed; null if it has succeeded.</summary>
     private static string? Attempt(Action step)

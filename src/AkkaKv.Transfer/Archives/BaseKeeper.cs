@@ -131,8 +131,7 @@ internal sealed class BaseKeeper(
             throw new IOException($"{_newest!.Location} has a later time than this machine's clock.");
 
         ImmutableArray<ServerAddress> servers = [.. readShards()[0].Tail.Servers];
-        var (content, length) = backup.Write(
-            sink => LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false), needsAllSlots: true);
+        var (content, length) = backup.Write(Download, needsAllSlots: true);
         var parts = content.Parts.Select(static part => new SnapshotHead(part.Cluster, part.Applied, part.Timestamp));
         var taken = new BaseBackup(backup, [.. parts], length);
         if (!shards.Exists(shard => taken.Find(shard.Cluster) is not null))
@@ -143,6 +142,13 @@ internal sealed class BaseKeeper(
 
         (_newest, _bytesAtNewest) = (taken, shards.Sum(static shard => shard.Bytes));
         output.WriteLine($"{backup}: all data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");
+
+        // During a replacement of shard 0, the other shards list a store that is still empty and has all slots.
+        void Download(BackupFile.ChunkSink sink)
+        {
+            if (LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false) is { } only && shards.Count > 1)
+                throw new IOException($"{only} is not one of {shards.Count} shards. If `akkakv shard replace` has failed, run it again.");
+        }
     }
 
     private bool IsIntact(BackupLocation backup, CancellationToken stop)

@@ -10,6 +10,11 @@ internal sealed class LogArchive(BackupSeries series, ClusterId cluster)
 {
     private readonly BackupLocation _directory = series.Directory.Child($"log/{cluster}/");
 
+    /// <summary>Returns the stores of which a series has a log.</summary>
+    public static IEnumerable<ClusterId> StoresIn(BackupSeries series) =>
+        series.Directory.Storage.ListDirectories(series.Directory.Child("log/").Path)
+            .Where(static name => Guid.TryParseExact(name, "N", out _)).Select(static name => new ClusterId(Guid.Parse(name)));
+
     /// <summary>Returns the segments that end at an index or later, ordered by their first entry.</summary>
     public List<SegmentName> ListFrom(LogIndex index) =>
     [

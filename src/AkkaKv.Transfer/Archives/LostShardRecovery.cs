@@ -1,62 +1,79 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Transfer;
 
 /// <summary>
 /// Turns the newest backup of a series and the archived log of one shard into a backup of that shard, in a temporary file. It takes no key
-/// from another shard, whose copy may be older than the key's move.
+/// from another shard, whose copy may be older than the key's move. Of the stores that have served as the shard, it uses the last. Their
+/// own states tell which that is, because an interrupted replacement has already changed the directory.
 /// </summary>
-internal static class LostShardRecovery
+internal sealed class LostShardRecovery(ShardDirectory directory, int shard, TextWriter output)
 {
     /// <summary>Returns the backup to read.</summary>
     /// <param name="source">A series, or a backup, which is read as it is.</param>
-    /// <param name="cluster">The store that the deployment lists for the shard.</param>
+    /// <param name="successor">The store that takes the shard's place.</param>
     /// <exception cref="IOException">The series does not have the shard's data, or is damaged.</exception>
-    public static BackupLocation Resolve(BackupLocation source, int shard, ClusterId cluster, TextWriter output)
+    public BackupLocation Resolve(BackupLocation source, ClusterId successor)
     {
         if (!source.IsSeries)
             return source;
         var backup = ArchiveRecovery.Choose(new BackupSeries(source), RecoveryPoint.End, output);
-        var saved = ShardReplay.OfParts(backup, output);
-        var listed = saved.Find(store => store.Cluster == cluster) ?? new ShardReplay(backup, part: null, cluster, output);
-        var hasLog = listed.HasEntries || saved.Exists(static store => store.HasEntries);
-        if (hasLog && TryReplay(listed, shard) is { } newest)
-            return backup.Location with { Replayed = newest };
-        if (listed.IsNew)
-            output.WriteLine($"The series has no data of the last store of shard {shard}. Any writes that it accepted are missing.");
-        if (!hasLog)
-            return backup.Location;
-        var file = TryReplay(FindPredecessor(backup, saved, shard), shard) ?? throw new InvalidBackupException(
-            $"Neither {backup.Location} nor the log after it has the data of shard {shard}. {ShardFilling.SeriesAdvice}");
-        return backup.Location with { Replayed = file };
-    }
-
-    /// <summary>Returns the shard's store in a backup. One without shards has all slots.</summary>
-    private static ShardReplay? FindPredecessor(BaseBackup backup, List<ShardReplay> saved, int shard)
-    {
         var parts = BackupFile.Read(backup.Location, static _ => new SnapshotReader(loadsItems: false)).Parts;
-        return saved.Where((_, part) => (parts[part].Shard?.Id ?? shard) == shard).FirstOrDefault();
+        if (!IsOfDeployment(parts[0].Shard, parts[0].Cluster))
+            throw new IOException($"{backup.Location} is not of this deployment. To use it anyway, name that file instead of the series.");
+
+        // A backup without shards has all slots.
+        var (all, listed) = (ShardReplay.OfParts(backup, output), directory.Shards[shard].Cluster);
+        var saved = all.Where((_, part) => (parts[part].Shard?.Id ?? shard) == shard).FirstOrDefault();
+        var savedVersion = parts.Select(part => part.Shard?.Id == shard ? VersionOf(part.Shard) : 0).Max();
+        var last = saved?.Cluster == listed ? saved : FindUnsaved(backup, listed, savedVersion) ?? saved;
+        if (last?.Cluster != listed && listed != successor)
+            output.WriteLine($"The series has no data of the last store of shard {shard}. Any writes that it accepted are missing.");
+        return last?.HasEntries != true && !all.Exists(static store => store.HasEntries) ? backup.Location
+            : last is null ? throw Missing(backup)
+            : backup.Location with { Replayed = Replay(last, backup) };
     }
 
-    /// <summary>Returns null for a store that has no data of the shard, such as that of an interrupted replacement.</summary>
-    private static FileStream? TryReplay(ShardReplay? store, int shard)
+    /// <summary>Each replacement raises the version.</summary>
+    private long VersionOf(ShardState state) => state.Directory.Shards[shard].Version;
+
+    private bool IsOfDeployment(ShardState? state, ClusterId store) =>
+        state is null ? directory.WasFoundedBy(store) : state.Directory.Deployment == directory.Deployment;
+
+    /// <summary>Returns the last store that has begun to serve as the shard after the backup; null if there is none.</summary>
+    private ShardReplay? FindUnsaved(BaseBackup backup, ClusterId listed, long savedVersion)
     {
-        if (store is null)
-            return null;
-        var file = LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink => store.Run(RecoveryPoint.End, view =>
+        // The logs that cannot be the one are not read, so that their damage does no harm.
+        var start = backup.Parts.Min(static part => part.Timestamp);
+        var stores =
+            from cluster in LogArchive.StoresIn(BackupSeries.Around(backup.Location))
+            where backup.Find(cluster) is null && (cluster == listed || !directory.Shards.Any(other => other.Cluster == cluster))
+            let store = new ShardReplay(backup, part: null, cluster, output)
+            where store.Segments is [{ First.Value: 1 }, ..] && (cluster == listed || store.Segments.Exists(name => name.Until >= start))
+            select store;
+        return stores.Where(store => store.Cluster == listed).FirstOrDefault(HasServed)
+            ?? stores.Where(store => store.Cluster != listed && HasServed(store)).MaxBy(store => VersionOf(store.Last!));
+
+        bool HasServed(ShardReplay store)
+        {
+            store.Run(RecoveryPoint.End, static _ => { });
+            return store.Last is { IsSuspended: false } state && state.Id == shard && IsOfDeployment(state, store.Cluster)
+                && VersionOf(state) > savedVersion;
+        }
+    }
+
+    private FileStream Replay(ShardReplay store, BaseBackup backup) =>
+        LocalBackupStorage.WriteTemporary(Path.GetTempPath(), sink => store.Run(RecoveryPoint.End, view =>
         {
             if (view.Shard?.Id is { } id && id != shard)
-                return;
-            if (store.IsNew && view.Shard is not { IsSuspended: false, Owned.IsEmpty: false })
-                return;
+                throw Missing(backup);
             if (view.Shard is not null)
                 DeploymentBackupFormat.WriteHeader(sink, parts: 1, isPartial: true);
             store.Write(view, number: 0, sink);
         }));
-        if (file.Length > 0)
-            return file;
-        file.Dispose();
-        return null;
-    }
+
+    private InvalidBackupException Missing(BaseBackup backup) =>
+        new($"Neither {backup.Location} nor the log after it has the data of shard {shard}. {ShardFilling.SeriesAdvice}");
 }

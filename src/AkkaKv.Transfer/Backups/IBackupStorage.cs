@@ -26,5 +26,8 @@ internal interface IBackupStorage
     /// <param name="after">If not null, only later names are returned, and a missing directory counts as empty.</param>
     IEnumerable<string> List(string directory, string? after = null);
 
+    /// <summary>Returns the names of the subdirectories, without a slash. A missing directory counts as empty.</summary>
+    IEnumerable<string> ListDirectories(string directory);
+
     void Delete(string path);
 }

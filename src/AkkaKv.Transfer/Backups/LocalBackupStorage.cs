@@ -66,6 +66,9 @@ internal sealed class LocalBackupStorage : IBackupStorage
             .Where(name => string.CompareOrdinal(name, after) > 0).Order(StringComparer.Ordinal)
         : after is null ? throw new IOException($"{directory} does not exist.") : [];
 
+    public IEnumerable<string> ListDirectories(string directory) =>
+        Directory.Exists(directory) ? new DirectoryInfo(directory).EnumerateDirectories().Select(static inner => inner.Name) : [];
+
     public void Delete(string path) => File.Delete(path);
 
     /// <param name="verify">Receives the path of the synced file, before that gets its name.</param>

@@ -21,6 +21,22 @@ public sealed class BackupSeriesTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void Series_lists_the_stores_that_have_a_log(bool isInS3)
+    {
+        var directory = isInS3 ? _s3.At("daily/") : BackupLocation.Local(_folder.Root + "/");
+        var series = new BackupSeries(directory);
+        var stores = Enumerable.Range(0, 7).Select(static _ => new ClusterId(Guid.NewGuid())).ToHashSet();
+        Assert.Empty(LogArchive.StoresIn(series));
+
+        foreach (var name in stores.Select(static store => $"{store}/1.log").Concat([$"{Store}", "notes/1.log"]))
+            directory.Storage.Put(directory.Child($"log/{name}").Path, new byte[1]);
+
+        Assert.Equal(stores, [.. LogArchive.StoresIn(series)]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void Pruning_deletes_only_earlier_backups_of_the_same_store(bool isInS3)
     {
         var directory = isInS3 ? _s3.At("daily/") : BackupLocation.Local(_folder.Root + "/");

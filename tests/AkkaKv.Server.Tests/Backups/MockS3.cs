@@ -196,13 +196,16 @@ internal sealed class MockS3 : IDisposable
     {
         var query = context.Request.QueryString;
         var prefix = query["prefix"] ?? "";
-        var keys = Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && !key[prefix.Length..].Contains('/'))
+        var keys = Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(key => key.IndexOf('/', prefix.Length) is >= 0 and var slash ? key[..(slash + 1)] : key).Distinct()
             .Where(key => string.CompareOrdinal(key, query["continuation-token"] ?? query["start-after"]) > 0)
             .Order(StringComparer.Ordinal).ToList();
         return Reply(context, new XElement(
             "ListBucketResult",
             new XElement("IsTruncated", keys.Count > KeysPerPage),
             keys.Count > KeysPerPage ? new XElement("NextContinuationToken", keys[KeysPerPage - 1]) : null,
-            keys.Take(KeysPerPage).Select(static key => new XElement("Contents", new XElement("Key", key)))));
+            keys.Take(KeysPerPage).Select(static key => key.EndsWith('/')
+                ? new XElement("CommonPrefixes", new XElement("Prefix", key))
+                : new XElement("Contents", new XElement("Key", key)))));
     }
 }

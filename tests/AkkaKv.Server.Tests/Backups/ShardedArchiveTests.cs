@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
@@ -34,6 +33,10 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
         await first.Server.ExpectAsync("SET b moved", "+OK");
+
+        // The time that the error names is that of the other shard, whose clock may be some milliseconds behind.
+        var written = first.Server.ReadTime();
+        await Wait.UntilAsync(() => second.Server.ReadTime() > written);
         await archiver.StopAsync();
         await RunAsync(["shard", "move", $"{HashSlot.Of("b"u8)}", "1", "--servers", first.Server.Address]);
         second.Server.Kill();
@@ -80,8 +83,10 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         Assert.Equal("later", spare.Server.Ask("GET a"));
     }
 
-    [HeavyFact]
-    public async Task Shard_that_is_lost_twice_between_backups_gets_the_data_of_its_last_store()
+    [HeavyTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Shard_that_is_lost_twice_between_backups_gets_the_data_of_its_last_store(bool isInterrupted)
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
         await RunAsync(["backup", Series, "--servers", first.Server.Address]);
@@ -93,26 +98,76 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await ArchiveOnceAsync(first.Server);
         successor.Server.Kill();
         Directory.GetFiles(Series).Except(backups).ToList().ForEach(File.Delete);
+        var spare = await StartSpareAsync();
+        if (isInterrupted) first.Abandon(shard: 1, spare);
 
-        var spare = await ReplaceSecondAsync(first);
+        await RunAsync(Replace(first, spare, Series));
 
+        await spare.Server.ExpectAsync("EXISTS a", ":1");
         Assert.Equal("successor", spare.Server.Ask("GET a"));
     }
 
-    [HeavyFact]
-    public async Task Store_that_never_had_the_data_of_its_shard_is_passed_over_for_that_in_the_backup()
+    [HeavyTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Interrupted_replacement_continues_with_the_same_data(bool isInBackup)
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
-        await RunAsync(["backup", Series, "--servers", first.Server.Address]);
         await second.Server.ExpectAsync("SET a later", "+OK");
         await archiver.WaitUntilStoredAsync();
         await archiver.StopAsync();
+        second.Server.Kill();
+        if (!isInBackup) Backups[1..].ForEach(File.Delete);
+        var spare = await StartSpareAsync();
+        first.Abandon(shard: 1, spare);
 
-        using var output = new StringWriter();
-        var replayed = LostShardRecovery.Resolve(BackupArgument.Parse(Series), shard: 1, new ClusterId(Guid.NewGuid()), output);
+        Assert.DoesNotContain("missing", await RunAsync(Replace(first, spare, Series)));
 
-        Assert.Contains("no data of the last store of shard 1", output.ToString());
-        Assert.Equal("later"u8, Assert.Single(BackupFile.Read(replayed, static _ => new SnapshotReader()).Parts).Find("a"u8)!.Value);
+        await spare.Server.ExpectAsync("EXISTS a", ":1");
+        Assert.Equal("later", spare.Server.Ask("GET a"));
+    }
+
+    [HeavyFact]
+    public async Task Replacement_warns_of_a_store_that_was_never_archived()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await archiver.StopAsync();
+        second.Server.Kill();
+        (await ReplaceSecondAsync(first)).Server.Kill();
+
+        await RunAsync(Replace(first, await StartSpareAsync(), Series), 0, "no data of the last store of shard 1", "Restored 1 keys");
+    }
+
+    [HeavyFact]
+    public async Task Series_of_another_deployment_is_refused()
+    {
+        var (_, _, archiver) = await ArchiveTwoShardsAsync();
+        await archiver.StopAsync();
+        var (first, second, spare) = (await StartSpareAsync(), await StartSpareAsync(), await StartSpareAsync());
+        await first.AddAsync(second);
+        second.Server.Kill();
+
+        await RunAsync(Replace(first, spare, Series), ExitCode.RuntimeFailure, "is not of this deployment");
+        Backups[1..].ForEach(File.Delete);
+        await RunAsync(Replace(first, spare, Series), ExitCode.RuntimeFailure, "is not of this deployment");
+    }
+
+    [HeavyFact]
+    public async Task Empty_successor_of_shard_0_is_not_backed_up()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        await first.Server.ExpectAsync("SET b later", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        var (spare, backups) = (await StartSpareAsync(), Backups);
+        first.Server.Kill();
+
+        second.Abandon(shard: 0, spare);
+        await archiver.WaitForOutputAsync("is not one of 2 shards");
+
+        Assert.Equal(backups, Backups);
+        await RunAsync(["shard", "replace", "0", spare.Server.Address, "--from", Series, "--servers", second.Server.Address]);
+        await spare.Server.ExpectAsync("EXISTS b", ":1");
+        Assert.Equal("later", spare.Server.Ask("GET b"));
     }
 
     [HeavyFact]

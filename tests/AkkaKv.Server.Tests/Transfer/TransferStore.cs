@@ -3,6 +3,7 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Transfer;
 
@@ -40,6 +41,14 @@ internal sealed class TransferStore : IDisposable
         var added = _connection.Execute([.. Arg.Command("SHARD", "ADD"), ShardEncoder.Encode(other.Report.Listing!)]).Items;
         Assert.Equal("OK", other._connection.Execute([.. Arg.Command("SHARD", "JOIN", added[0].Text), added[1].Bytes]).Text);
         await EventuallyAsync(() => Report.State!.Directory.Shards[^1].HasJoined, "the shard has joined");
+    }
+
+    /// <summary>Takes only the first step of a replacement, after which this shard lists the successor.</summary>
+    public void Abandon(int shard, TransferStore successor)
+    {
+        var state = Report.State!;
+        using var client = new ShardClient([Address]);
+        client.Submit(new Replacement(state.Directory, shard, successor.Report.Listing!).Abandon(state, [state]));
     }
 
     /// <summary>Waits until the shard knows of no unfinished move, and of this many shards with slots.</summary>

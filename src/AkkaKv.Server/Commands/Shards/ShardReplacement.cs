@@ -38,7 +38,8 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         using var filling = Backup is null || !IsBlank(facts.Report)
             ? null
             : new ShardFilling(
-                LostShardRecovery.Resolve(BackupArgument.Parse(Backup), id, view.Directory.Shards[id].Cluster, output), store, output);
+                new LostShardRecovery(view.Directory, id, output).Resolve(BackupArgument.Parse(Backup), facts.Report.Listing!.Cluster),
+                store, output);
         filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss, IgnoresClock);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
