@@ -42,9 +42,9 @@ internal static class StagedDefinitions
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
         if (x.Features.StagesIndexes && !RequireDerivedMergeable(ref x, area)) return false;
-        if (DefinitionLimit.PreventsCommit(x.Log, area))
+        if (DefinitionLimit.CheckCommit(x.Log, area) is { } excess)
         {
-            x.Reply.Error(DefinitionLimit.TotalError);
+            x.Reply.Error(excess);
             return false;
         }
 

@@ -150,22 +150,38 @@ public sealed class DefinitionLimitTests : IDisposable
     }
 
     [Theory]
-    [InlineData("script", 150)]
-    [InlineData("library", 150)]
-    [InlineData("fields", 45)]
+    [InlineData("script", 80)]
+    [InlineData("library", 80)]
+    [InlineData("fields", 23)]
     public void Restore_beyond_the_limit_is_refused_before_the_commit_and_has_no_effect(string kind, int fitting)
     {
         Assert.Equal("0", _shards[0].Do(Stage(kind, fitting, "REPLACE").Commit));
         var before = new DefinitionSet(_shards[0].State);
 
-        foreach (var (count, mode) in new (int, string[])[] { (2 * fitting, ["REPLACE"]), (fitting, []) })
-        {
-            var restore = Stage(kind, count, mode);
-            Assert.All([restore.Begin, restore.Commit], command => Assert.Equal("-" + DefinitionLimit.TotalError, _shards[0].Do(command)));
-        }
+        AssertRefused(Stage(kind, 2 * fitting, "REPLACE"), DefinitionLimit.BulkError);
+        AssertRefused(Stage(kind, fitting), DefinitionLimit.MergeError);
 
         Assert.Empty(new DefinitionSet(_shards[0].State).ChangesSince(before, Features.Current));
         Converge();
+
+        void AssertRefused(TestRestore restore, string error) =>
+            Assert.All([restore.Begin, restore.Commit], command => Assert.Equal("-" + error, _shards[0].Do(command)));
+    }
+
+    [Theory]
+    [InlineData("library", 10_000)]
+    [InlineData("fields", 101_500)]
+    [InlineData("index", 1000)]
+    public void Backup_of_a_deployment_at_both_limits_is_accepted_by_a_new_one(string kind, int scriptBytes)
+    {
+        for (var i = 0; Define(_shards[0], kind, i) != Refused; i++) Assert.InRange(i, 0, 1000);
+        for (var i = 0; i <= Half / (scriptBytes + 40); i++)
+            _shards[0].Do("SCRIPT", "LOAD", $"return {i} --{new string('x', scriptBytes)}");
+        Assert.InRange(_shards[0].State.FindTable(SystemTables.LoadedScripts)!.MemoryBytes, Half * 98 / 100, 2 * Half);
+        using var fresh = new TestDeployment(2);
+        Limit(fresh[0], Half);
+
+        Assert.Equal("0", fresh[0].Do(new TestRestore(1, [], TestRestore.RecordsOf(_shards[0].State)).StageIn(fresh[0]).Commit));
     }
 
     [Fact]
@@ -177,7 +193,7 @@ public sealed class DefinitionLimitTests : IDisposable
 
         Assert.Equal("0", _shards[0].Do(Stage("script", 0).Commit));
         Assert.Equal("0", _shards[0].Do(Stage("script", 500, "REPLACE").Commit));
-        Assert.Equal("-" + DefinitionLimit.TotalError, _shards[0].Do(Stage("script", 510, "REPLACE").Commit));
+        Assert.Equal("-" + DefinitionLimit.BulkError, _shards[0].Do(Stage("script", 510, "REPLACE").Commit));
     }
 
     [Fact]
@@ -185,10 +201,10 @@ public sealed class DefinitionLimitTests : IDisposable
     {
         var store = TestLog.AtLevel(FeatureLevel.Current);
         Limit(store, Half);
-        for (var i = 0; i < 300; i++) Define(store, "script", i);
+        for (var i = 0; i < 150; i++) Define(store, "script", i);
         string[] create = ["SHARD", "CREATE", TestLog.Text(ShardEncoder.Encode(TestShards.Listing(0)))];
 
-        Assert.Equal("-" + DefinitionLimit.TotalError, store.Do(create));
+        Assert.Equal("-" + DefinitionLimit.BulkError, store.Do(create));
         Assert.Null(store.State.Shard);
 
         store.Do("SCRIPT", "FLUSH");

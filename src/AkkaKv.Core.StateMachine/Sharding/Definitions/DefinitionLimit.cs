@@ -16,8 +16,12 @@ internal static class DefinitionLimit
         + "Delete some, or give the servers more memory";
 
     /// <summary>The prefix is ERR, because for OOM <c>restore</c> advises a higher limit or FLUSHALL, which would not help.</summary>
-    public const string TotalError = "ERR the scripts, functions and indexes would be too large to be copied to all shards; nothing was "
+    public const string BulkError = "ERR the scripts, functions and indexes would be too large to be copied to all shards; nothing was "
         + "changed. Give the servers more memory, or run SCRIPT FLUSH in the store that has them";
+
+    /// <summary>A definition that is both staged and stored counts twice.</summary>
+    public const string MergeError = "ERR together with the store's own, the scripts, functions and indexes may be too large to be copied "
+        + "to all shards; nothing was changed. Use --force, which replaces the store's own";
 
     /// <summary>Returns the size of the libraries and indexes if a command may grow them, and they are limited; otherwise null.</summary>
     public static long? MeasureBefore(ApplyContext log, in OperationFrame command) =>
@@ -33,16 +37,21 @@ internal static class DefinitionLimit
         log is not { Shard: not null, Features.LimitsDefinitions: true, Gate: not null }
         || BytesOf(log, log.FindTable, SystemTables.LoadedScripts, SystemTables.UnsharedScripts) + bytes <= HalfOf(log);
 
-    /// <summary>Returns true if a store outside a deployment has too many definitions to become shard 0.</summary>
-    public static bool PreventsDeployment(ApplyContext log) =>
-        log is { Features.LimitsDefinitions: true, Gate: not null } && TotalOf(log, log.FindTable) > 2 * HalfOf(log);
+    /// <summary>Returns the error if a store outside a deployment has too many definitions to become shard 0; otherwise null.</summary>
+    public static string? CheckFounder(ApplyContext log) =>
+        log is { Features.LimitsDefinitions: true, Gate: not null } && SizesOf(log, log.FindTable).Max() > BulkBytesMax(log)
+            ? BulkError
+            : null;
 
-    /// <summary>Returns true if an area may grow the definitions too far. One that the store has too counts twice in a merge.</summary>
-    public static bool PreventsCommit(ApplyContext log, StagingArea area)
+    /// <summary>Returns the error if the commit of an area may grow the definitions too far; otherwise null.</summary>
+    public static string? CheckCommit(ApplyContext log, StagingArea area)
     {
-        if (log is not { Shard.Id: 0, Features.LimitsDefinitions: true, Gate: not null }) return false;
-        var own = TotalOf(log, log.FindTable);
-        return (area.Mode == StagingMode.Replace ? 0 : own) + TotalOf(log, area.FindTable) > Math.Max(own, 2 * HalfOf(log));
+        if (log is not { Shard.Id: 0, Features.LimitsDefinitions: true, Gate: not null }) return null;
+        var kinds = SizesOf(log, log.FindTable)
+            .Zip(SizesOf(log, area.FindTable), (own, staged) => (Own: own, Staged: staged, Max: Math.Max(own, BulkBytesMax(log)))).ToList();
+        return kinds.Exists(static kind => kind.Staged > kind.Max) ? BulkError
+            : area.Mode != StagingMode.Replace && kinds.Exists(static kind => kind.Own + kind.Staged > kind.Max) ? MergeError
+            : null;
     }
 
     private static bool MayGrow(in OperationFrame command) => command.Operation is FunctionLoad or FunctionRestore
@@ -50,8 +59,8 @@ internal static class DefinitionLimit
             && change.Is(CommandFlags.DenyOutOfMemory));
 
     /// <summary>The users have a fixed limit of their own.</summary>
-    private static long TotalOf(ApplyContext log, Func<SystemTable, Item?> find) =>
-        BytesOf(log, find, SystemTables.LoadedScripts) + LibraryAndIndexBytesOf(log, find);
+    private static long[] SizesOf(ApplyContext log, Func<SystemTable, Item?> find) =>
+        [BytesOf(log, find, SystemTables.LoadedScripts), LibraryAndIndexBytesOf(log, find)];
 
     private static long LibraryAndIndexBytesOf(ApplyContext log, Func<SystemTable, Item?> find) =>
         BytesOf(log, find, SystemTables.Libraries, SystemTables.Functions, ModuleTable.Definitions.Table)
@@ -59,6 +68,9 @@ internal static class DefinitionLimit
 
     /// <summary>Scripts have a half of their own, so that a client that loads ever new ones cannot block other changes.</summary>
     private static long HalfOf(ApplyContext log) => log.Gate!.Use.Heap.CommandBytes / 2;
+
+    /// <summary>Commands can pass a half by the overhead of their last script, and a backup of that must be accepted.</summary>
+    private static long BulkBytesMax(ApplyContext log) => HalfOf(log) + (HalfOf(log) / 8);
 
     private static long BytesOf(ApplyContext log, Func<SystemTable, Item?> find, params SystemTable[] tables) =>
         tables.Sum(table => find(table)?.Memory.At(log.Features) ?? 0);
