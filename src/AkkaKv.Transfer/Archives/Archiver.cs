@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -24,6 +25,9 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
 
     /// <summary>The current shards, in the order of their ids.</summary>
     private volatile ImmutableList<ShardArchiver> _shards = [];
+
+    /// <summary>The newest listings that have been followed.</summary>
+    private ShardDirectory? _directory;
 
     /// <exception cref="IOException">It cannot start, cannot continue the archive, or has not stored everything at its end.</exception>
     public void Run(CancellationToken cancellation)
@@ -66,14 +70,15 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
             // A server that is behind may still list a store that has left, or not list a new one yet.
             var stores = StoresOf(map);
             var known = stores.ConvertAll(store => _shards.Find(shard => shard.Cluster == store.Cluster));
-            if (known.TrueForAll(static shard => shard is null)
-                || stores.Where((_, i) => known[i] is null).Any(store => _readers.ContainsKey(store.Cluster)))
-            {
+            if (known.TrueForAll(static shard => shard is null) || map.Directory is not { } directory)
                 return;
-            }
+            var followed = _directory?.Deployment == directory.Deployment ? _directory : null;
+            if (!stores.Where((_, i) => known[i] is null).All(store => MayStart(store.Shard.Id, directory, followed)))
+                return;
 
+            _directory = followed?.Merge(directory) ?? directory;
             var added = stores.Where((_, i) => known[i] is null).Select(Create).ToList();
-            var left = _shards.FindAll(shard => map.Directory!.Shards.ElementAtOrDefault(shard.Id) is { } listing
+            var left = _shards.FindAll(shard => directory.Shards.ElementAtOrDefault(shard.Id) is { } listing
                 && (listing.IsRemoved || listing.Cluster != shard.Cluster));
             foreach (var (store, shard) in stores.Zip(known))
                 shard?.Tail.Named = store.Shard.Servers;
@@ -88,6 +93,11 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
 
     private static List<(MappedShard Shard, ClusterId Cluster)> StoresOf(DeploymentMap map) =>
         map.Directory is { } directory ? [.. map.Shards.Select(shard => (shard, directory.Shards[shard.Id].Cluster))] : [];
+
+    /// <summary>A store that has left can be put back. It is read again when its earlier reader has ended.</summary>
+    private bool MayStart(int shard, ShardDirectory discovered, ShardDirectory? followed) =>
+        !_readers.TryGetValue(discovered.Shards[shard].Cluster, out var earlier) || (earlier.IsCompletedSuccessfully
+            && (followed?.Shards.ElementAtOrDefault(shard) is not { } listing || discovered.Shards[shard].IsNewerThan(listing)));
 
     private List<(MappedShard Shard, ClusterId Cluster)> FindStores()
     {

@@ -9,13 +9,13 @@ namespace AkkaKv.Transfer;
 /// from another shard, whose copy may be older than the key's move. Of the stores that have served as the shard, it uses the last. Their
 /// own states tell which that is, because an interrupted replacement has already changed the directory.
 /// </summary>
-internal sealed class LostShardRecovery(ShardDirectory directory, int shard, TextWriter output)
+/// <param name="successor">The empty store that takes the shard's place.</param>
+internal sealed class LostShardRecovery(ShardDirectory directory, int shard, ClusterId successor, TextWriter output)
 {
     /// <summary>Returns the backup to read.</summary>
     /// <param name="source">A series, or a backup, which is read as it is.</param>
-    /// <param name="successor">The store that takes the shard's place.</param>
     /// <exception cref="IOException">The series does not have the shard's data, or is damaged.</exception>
-    public BackupLocation Resolve(BackupLocation source, ClusterId successor)
+    public BackupLocation Resolve(BackupLocation source)
     {
         if (!source.IsSeries)
             return source;
@@ -29,7 +29,9 @@ internal sealed class LostShardRecovery(ShardDirectory directory, int shard, Tex
         var saved = all.Where((_, part) => (parts[part].Shard?.Id ?? shard) == shard).FirstOrDefault();
         var savedVersion = parts.Select(part => part.Shard?.Id == shard ? VersionOf(part.Shard) : 0).Max();
         var last = saved?.Cluster == listed ? saved : FindUnsaved(backup, listed, savedVersion) ?? saved;
-        if (last?.Cluster != listed && listed != successor)
+        if (listed == successor)
+            output.WriteLine($"Continuing a replacement. If a store of shard {shard} was never archived, its writes are missing.");
+        else if (last?.Cluster != listed)
             output.WriteLine($"The series has no data of the last store of shard {shard}. Any writes that it accepted are missing.");
         return last?.HasEntries != true && !all.Exists(static store => store.HasEntries) ? backup.Location
             : last is null ? throw Missing(backup)
@@ -49,7 +51,8 @@ internal sealed class LostShardRecovery(ShardDirectory directory, int shard, Tex
         var start = backup.Parts.Min(static part => part.Timestamp);
         var stores =
             from cluster in LogArchive.StoresIn(BackupSeries.Around(backup.Location))
-            where backup.Find(cluster) is null && (cluster == listed || !directory.Shards.Any(other => other.Cluster == cluster))
+            where cluster != successor && backup.Find(cluster) is null
+                && (cluster == listed || !directory.Shards.Any(other => other.Cluster == cluster))
             let store = new ShardReplay(backup, part: null, cluster, output)
             where store.Segments is [{ First.Value: 1 }, ..] && (cluster == listed || store.Segments.Exists(name => name.Until >= start))
             select store;

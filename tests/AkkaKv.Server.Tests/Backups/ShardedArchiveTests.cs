@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
@@ -121,7 +122,11 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         var spare = await StartSpareAsync();
         first.Abandon(shard: 1, spare);
 
-        Assert.DoesNotContain("missing", await RunAsync(Replace(first, spare, Series)));
+        // The successor's own log is damaged, which must not matter.
+        var log = new LogArchive(new BackupSeries(BackupLocation.Local(Series)), new ClusterId(Guid.Parse(ClusterOf(spare))));
+        log.Write(new SegmentName(new LogIndex(1), new LogIndex(2), Until: 1), [0]);
+
+        await RunAsync(Replace(first, spare, Series), 0, "Continuing a replacement");
 
         await spare.Server.ExpectAsync("EXISTS a", ":1");
         Assert.Equal("later", spare.Server.Ask("GET a"));
@@ -136,6 +141,26 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         (await ReplaceSecondAsync(first)).Server.Kill();
 
         await RunAsync(Replace(first, await StartSpareAsync(), Series), 0, "no data of the last store of shard 1", "Restored 1 keys");
+    }
+
+    [HeavyFact]
+    public async Task Store_that_is_put_back_is_archived_again()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        var spare = await StartSpareAsync();
+        second.Server.Kill();
+        first.Abandon(shard: 1, spare);
+        await archiver.WaitForOutputAsync("The backup");
+        second.Server.Start();
+        await second.Server.ExpectAsync("PING", "+PONG");
+
+        await RunAsync(["shard", "replace", "1", second.Server.Address, "--servers", first.Server.Address]);
+        await second.Server.ExpectAsync("SET a back", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+
+        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
+        Assert.Equal("back"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8)!.Value);
     }
 
     [HeavyFact]

@@ -38,7 +38,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         using var filling = Backup is null || !IsBlank(facts.Report)
             ? null
             : new ShardFilling(
-                new LostShardRecovery(view.Directory, id, output).Resolve(BackupArgument.Parse(Backup), facts.Report.Listing!.Cluster),
+                new LostShardRecovery(view.Directory, id, facts.Report.Listing!.Cluster, output).Resolve(BackupArgument.Parse(Backup)),
                 store, output);
         filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss, IgnoresClock);
 
