@@ -26,7 +26,8 @@ internal sealed class IndexDefinitions : IDerivedDefinitions
 
     public bool DefineSame(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => new IndexEntry(one).DefinesSame(new IndexEntry(other));
 
-    public long DecodedBytesOf(ApplyContext log, Tree table) => log.Databases.Indexes.Catalog.MeasureDefinitions(table);
+    public long DecodedBytesOf(ApplyContext log, Tree table, long stopAbove) =>
+        log.Databases.Indexes.Catalog.MeasureDefinitions(table, stopAbove);
 
     /// <summary>Drops all indexes and aliases. A shard keeps them, as the other shards do.</summary>
     public void OnFlushed(ref Execution x)

@@ -81,10 +81,11 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
     }
 
     /// <summary>Returns the <see cref="IndexDefinition.HeapBytes"/> of all indexes in the live table, or in a staged one.</summary>
-    public long MeasureDefinitions(Tree table)
+    /// <param name="stopAbove">No further index is decoded once the sum exceeds this.</param>
+    public long MeasureDefinitions(Tree table, long stopAbove)
     {
         var sum = 0L;
-        for (var cursor = table.First; cursor.IsFound; cursor.MoveNext())
+        for (var cursor = table.First; cursor.IsFound && sum <= stopAbove; cursor.MoveNext())
             if (new IndexEntry(cursor.Value) is { IsAlias: false } entry) sum += Measure(NameTree.At(cursor), entry.Content);
         return sum;
     }

@@ -29,7 +29,8 @@ internal interface IDerivedDefinitions
     bool DefineSame(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other);
 
     /// <summary>Returns the memory that the fields take beside their table, even in a store without keys.</summary>
-    long DecodedBytesOf(ApplyContext log, Tree table);
+    /// <param name="stopAbove">No further field is decoded once the sum exceeds this.</param>
+    long DecodedBytesOf(ApplyContext log, Tree table, long stopAbove);
 
     /// <summary>Follows a flush of database 0.</summary>
     void OnFlushed(ref Execution x);

@@ -158,7 +158,7 @@ public sealed class DefinitionLimitTests : IDisposable
         Assert.Equal("0", _shards[0].Do(Stage(kind, fitting, "REPLACE").Commit));
         var before = new DefinitionSet(_shards[0].State);
 
-        AssertRefused(Stage(kind, 2 * fitting, "REPLACE"), DefinitionLimit.BulkError);
+        AssertRefused(Stage(kind, 2 * fitting, "REPLACE"), DefinitionLimit.TransferError);
         AssertRefused(Stage(kind, fitting), DefinitionLimit.MergeError);
 
         Assert.Empty(new DefinitionSet(_shards[0].State).ChangesSince(before, Features.Current));
@@ -166,6 +166,22 @@ public sealed class DefinitionLimitTests : IDisposable
 
         void AssertRefused(TestRestore restore, string error) =>
             Assert.All([restore.Begin, restore.Commit], command => Assert.Equal("-" + error, _shards[0].Do(command)));
+    }
+
+    [Fact]
+    public void Refusal_of_a_restore_decodes_no_indexes_beyond_the_limit()
+    {
+        var (few, many) = (AllocatedByRefusalOf(50), AllocatedByRefusalOf(200));
+
+        Assert.InRange(many, 0, few * 3 / 2);
+
+        long AllocatedByRefusalOf(int indexes)
+        {
+            var begin = Stage("fields", indexes, "REPLACE").Begin;
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Equal("-" + DefinitionLimit.TransferError, _shards[0].Do(begin));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     [Theory]
@@ -193,7 +209,7 @@ public sealed class DefinitionLimitTests : IDisposable
 
         Assert.Equal("0", _shards[0].Do(Stage("script", 0).Commit));
         Assert.Equal("0", _shards[0].Do(Stage("script", 500, "REPLACE").Commit));
-        Assert.Equal("-" + DefinitionLimit.BulkError, _shards[0].Do(Stage("script", 510, "REPLACE").Commit));
+        Assert.Equal("-" + DefinitionLimit.TransferError, _shards[0].Do(Stage("script", 510, "REPLACE").Commit));
     }
 
     [Fact]
@@ -204,7 +220,7 @@ public sealed class DefinitionLimitTests : IDisposable
         for (var i = 0; i < 150; i++) Define(store, "script", i);
         string[] create = ["SHARD", "CREATE", TestLog.Text(ShardEncoder.Encode(TestShards.Listing(0)))];
 
-        Assert.Equal("-" + DefinitionLimit.BulkError, store.Do(create));
+        Assert.Equal("-" + DefinitionLimit.TransferError, store.Do(create));
         Assert.Null(store.State.Shard);
 
         store.Do("SCRIPT", "FLUSH");

@@ -149,9 +149,10 @@ internal static class DeploymentScenarios
             deployment.Submit(first, new OwnedRequest("STAGE", Bytes("APPEND"), Bytes("1"), Bytes($"{offset}"), record));
         }
 
-        TryExecute(deployment, first, $"STAGE COMMIT 1 {records.WrittenCount} {Crc32C.Compute(records.WrittenSpan)}");
+        var isCommitted = TryExecute(deployment, first, $"STAGE COMMIT 1 {records.WrittenCount} {Crc32C.Compute(records.WrittenSpan)}");
         Execute(deployment, first, "STAGE END 1");
         RequireCodeToFit(deployment, deployment.Stores[1]);
+        if (isCommitted) throw new SafetyViolationException($"{first} has accepted libraries that the other shard lacks");
 
         static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
     }

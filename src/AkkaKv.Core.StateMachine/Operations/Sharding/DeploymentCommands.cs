@@ -12,7 +12,7 @@ internal sealed class ShardCreate() : ShardOperation(
 
     private protected override string? RunOutsideDeployment(ref Execution x)
     {
-        if (DefinitionLimit.CheckFounder(x.Log) is { } error) return error;
+        if (DefinitionLimit.CheckFirstShard(x.Log) is { } error) return error;
         var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = false };
         var directory = ShardDirectory.Of(listing);
         if (x.Features.HasShardRepair) directory = directory.FoundedAt(x.Index);
