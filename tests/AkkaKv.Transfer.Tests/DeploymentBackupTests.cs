@@ -81,7 +81,7 @@ public sealed class DeploymentBackupTests
         using var folder = new TemporaryFolder();
 
         var backup = BackupLocation.Local(folder.At("backup"));
-        var failure = Assert.Throws<IOException>(() => backup.Write(static sink => sink(Second), true));
+        var failure = Assert.Throws<IOException>(() => backup.Write(static sink => sink(Second), BackupFile.RequireAllSlots));
 
         Assert.Contains("of shard 1 alone (8192 of 16384 slots)", failure.Message);
         Assert.Empty(Directory.GetFiles(folder.At("")));

@@ -74,7 +74,7 @@ internal static class BackupCommandLine
 
     private static void Copy(BackupLocation source, BackupLocation target, TextWriter output)
     {
-        var (content, length) = target.Write(source.CopyTo, needsAllSlots: false);
+        var (content, length) = target.Write(source.CopyTo, check: null);
         output.WriteLine($"{target.TargetName}: the data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");
     }
 }

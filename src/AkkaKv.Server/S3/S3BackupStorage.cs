@@ -19,7 +19,7 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
 
     public Stream Open(string path) => new S3Download(s3, S3Address.Parse(path), CancellationToken.None);
 
-    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, Action<BackupContent>? check)
     {
         var address = S3Address.Parse(path);
         if (Exists(address))
@@ -27,7 +27,7 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
 
         using var stop = new StopSignal(CancellationToken.None);
         var hash = new XxHash128();
-        var content = Upload(address, sink => BackupFile.VerifyInPassing(produce, sink, needsAllSlots), hash, stop.Token);
+        var content = Upload(address, sink => BackupFile.VerifyInPassing(produce, sink, check), hash, stop.Token);
         if (Verify(address, hash.GetCurrentHashAsUInt128(), stop.Token) is not { } length)
         {
             var problem = Attempt(() => Delete(address, stop.Token));

@@ -42,7 +42,7 @@ internal sealed class ArchiveInspector(BackupSeries series, TextWriter output)
                 var result = isPlain ? backup.Location : ArchiveRecovery.Replay(backup, end, TextWriter.Null);
                 using var replayed = result.Replayed;
                 using var content = result.Open();
-                var time = BackupFile.Verify(result.Path, content, needsAllSlots: true).Parts.Max(static part => part.Timestamp);
+                var time = BackupFile.Verify(result.Path, content, BackupFile.RequireAllSlots).Parts.Max(static part => part.Timestamp);
                 output.WriteLine($"{backup.Location}: verified up to {TextFormat.Time(time)}{(isPlain ? ", without a log" : "")}.");
             }
             catch (InvalidBackupException problem)

@@ -106,6 +106,17 @@ internal sealed class BaseKeeper(
     private static BackupFile.ChunkSink Interruptible(BackupFile.ChunkSink sink, CancellationToken stop) =>
         bytes => sink(stop.IsCancellationRequested ? throw new OperationCanceledException(stop) : bytes);
 
+    private static void RequireSameStore(BackupContent content, List<ArchiveProgress> shards)
+    {
+        BackupFile.RequireAllSlots(content);
+        if (!content.Parts.Any(part => shards.Exists(shard => shard.Cluster == part.Cluster)))
+            throw new IOException("Another store has answered at the addresses of this one.");
+
+        // During a replacement of shard 0, the other shards list a store that is still empty and has all slots.
+        if (content.Parts[0].Shard is null && shards.Count > 1)
+            throw new IOException($"The store is not one of {shards.Count} shards. If `akkakv shard replace` has failed, run it again.");
+    }
+
     private List<ArchiveProgress>? ReadProgress() =>
         readShards().ConvertAll(static shard => shard.Progress) is var all && all.Contains(null)
             ? null
@@ -131,24 +142,12 @@ internal sealed class BaseKeeper(
             throw new IOException($"{_newest!.Location} has a later time than this machine's clock.");
 
         ImmutableArray<ServerAddress> servers = [.. readShards()[0].Tail.Servers];
-        var (content, length) = backup.Write(Download, needsAllSlots: true);
+        var (content, length) = backup.Write(
+            sink => LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false),
+            received => RequireSameStore(received, shards));
         var parts = content.Parts.Select(static part => new SnapshotHead(part.Cluster, part.Applied, part.Timestamp));
-        var taken = new BaseBackup(backup, [.. parts], length);
-        if (!shards.Exists(shard => taken.Find(shard.Cluster) is not null))
-        {
-            backup.Storage.Delete(backup.Path);
-            throw new IOException("Another store has answered at the addresses of this one.");
-        }
-
-        (_newest, _bytesAtNewest) = (taken, shards.Sum(static shard => shard.Bytes));
+        (_newest, _bytesAtNewest) = (new BaseBackup(backup, [.. parts], length), shards.Sum(static shard => shard.Bytes));
         output.WriteLine($"{backup}: all data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");
-
-        // During a replacement of shard 0, the other shards list a store that is still empty and has all slots.
-        void Download(BackupFile.ChunkSink sink)
-        {
-            if (LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false) is { } only && shards.Count > 1)
-                throw new IOException($"{only} is not one of {shards.Count} shards. If `akkakv shard replace` has failed, run it again.");
-        }
     }
 
     private bool IsIntact(BackupLocation backup, CancellationToken stop)
@@ -159,7 +158,7 @@ internal sealed class BaseKeeper(
         {
             using var content = backup.Open();
             using var interruption = stop.Register(content.Dispose);
-            BackupFile.Verify(backup.Path, content, needsAllSlots: true);
+            BackupFile.Verify(backup.Path, content, BackupFile.RequireAllSlots);
             return true;
         }
         catch (Exception) when (stop.IsCancellationRequested)

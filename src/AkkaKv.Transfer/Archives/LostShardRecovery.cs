@@ -49,13 +49,13 @@ internal sealed class LostShardRecovery(ShardDirectory directory, int shard, Clu
     {
         // The logs that cannot be the one are not read, so that their damage does no harm.
         var start = backup.Parts.Min(static part => part.Timestamp);
-        var stores =
+        var stores = (
             from cluster in LogArchive.StoresIn(BackupSeries.Around(backup.Location))
             where cluster != successor && backup.Find(cluster) is null
                 && (cluster == listed || !directory.Shards.Any(other => other.Cluster == cluster))
             let store = new ShardReplay(backup, part: null, cluster, output)
             where store.Segments is [{ First.Value: 1 }, ..] && (cluster == listed || store.Segments.Exists(name => name.Until >= start))
-            select store;
+            select store).ToList();
         return stores.Where(store => store.Cluster == listed).FirstOrDefault(HasServed)
             ?? stores.Where(store => store.Cluster != listed && HasServed(store)).MaxBy(store => VersionOf(store.Last!));
 

@@ -83,7 +83,7 @@ internal static class BackupFile
 
     /// <summary>Passes a new backup on to a sink, and verifies it meanwhile on another thread.</summary>
     /// <exception cref="IOException">The backup is invalid, so the sink must discard what it has received.</exception>
-    public static BackupContent VerifyInPassing(Action<ChunkSink> produce, ChunkSink sink, bool needsAllSlots)
+    public static BackupContent VerifyInPassing(Action<ChunkSink> produce, ChunkSink sink, Action<BackupContent>? check)
     {
         var pipe = new Pipe(
             new PipeOptions(pauseWriterThreshold: 4 * ReadBytes, resumeWriterThreshold: 2 * ReadBytes, minimumSegmentSize: ReadBytes));
@@ -105,18 +105,25 @@ internal static class BackupFile
         BackupContent VerifyCopy()
         {
             using var received = pipe.Reader.AsStream();
-            return Verify("The download", received, needsAllSlots);
+            return Verify("The download", received, check);
         }
     }
 
     /// <summary>Verifies that a backup that was just written could be restored.</summary>
+    /// <param name="check">Throws if the content is not what the caller needs.</param>
     /// <exception cref="IOException">It could not.</exception>
-    public static BackupContent Verify(string name, Stream backup, bool needsAllSlots)
+    public static BackupContent Verify(string name, Stream backup, Action<BackupContent>? check)
     {
         var content = Read(name, backup, static _ => SnapshotReader.Verifying(), progress: null);
-        return needsAllSlots && !content.HasAllSlots
-            ? throw new IOException($"The server sent the data {content.Origin}, so no backup was written. Try again.")
-            : content;
+        check?.Invoke(content);
+        return content;
+    }
+
+    /// <exception cref="IOException">The content is that of one shard among several.</exception>
+    public static void RequireAllSlots(BackupContent content)
+    {
+        if (!content.HasAllSlots)
+            throw new IOException($"The server sent the data {content.Origin}, so no backup was written. Try again.");
     }
 
     private static BackupContent Read(string file, Stream content, Func<int, SnapshotReader> createReader, ProgressReporter? progress) =>

@@ -35,8 +35,8 @@ internal sealed record BackupLocation(IBackupStorage Storage, string Path)
     public BackupLocation Child(string name) => new(Storage, Path + name);
 
     /// <inheritdoc cref="IBackupStorage.Write"/>
-    public (BackupContent Content, long Length) Write(Action<BackupFile.ChunkSink> produce, bool needsAllSlots) =>
-        Storage.Write(Path, produce, needsAllSlots);
+    public (BackupContent Content, long Length) Write(Action<BackupFile.ChunkSink> produce, Action<BackupContent>? check) =>
+        Storage.Write(Path, produce, check);
 
     public override string ToString() => Path;
 

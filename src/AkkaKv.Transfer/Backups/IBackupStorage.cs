@@ -14,9 +14,9 @@ internal interface IBackupStorage
     /// </summary>
     /// <param name="path">A path that does not exist yet.</param>
     /// <param name="produce">Passes the content to a sink, chunk by chunk.</param>
-    /// <param name="needsAllSlots">True to fail if the content is that of one shard among several.</param>
+    /// <param name="check">Throws to refuse the content, before the backup appears at the path.</param>
     /// <returns>The states in the backup, without their items, and its length in bytes.</returns>
-    (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots);
+    (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, Action<BackupContent>? check);
 
     /// <summary>Stores a small file durably and as a whole, and creates its directory. It may replace a file.</summary>
     void Put(string path, ArraySegment<byte> content);

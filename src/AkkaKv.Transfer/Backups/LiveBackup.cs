@@ -26,7 +26,8 @@ internal static class LiveBackup
         var backup = series?.At(time) ?? target;
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         ServerAddress? server = null;
-        var (content, length) = backup.Write(sink => server = Download(servers, sink, progress, allowsPartial), !allowsPartial);
+        var (content, length) = backup.Write(
+            sink => server = Download(servers, sink, progress, allowsPartial), allowsPartial ? null : BackupFile.RequireAllSlots);
         output.WriteLine(
             $"{backup.TargetName}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, "
             + $"{TextFormat.Bytes(length)}, read back and verified.");

@@ -39,10 +39,10 @@ internal sealed class LocalBackupStorage : IBackupStorage
 
     /// <summary>The file gets its name only after it is complete, synced and read back.</summary>
     /// <exception cref="StorageFailureException">The disk is full, or has failed.</exception>
-    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, Action<BackupContent>? check)
     {
         if (path == StandardStreams.FileName)
-            return WriteToStandardOutput(produce, needsAllSlots);
+            return WriteToStandardOutput(produce, check);
         var file = Path.GetFullPath(path);
         if (Path.Exists(file))
             throw new IOException($"{path} exists and was not overwritten.");
@@ -54,7 +54,7 @@ internal sealed class LocalBackupStorage : IBackupStorage
         WriteWhole(file, produce, unfinished =>
         {
             using var written = Open(unfinished);
-            content = BackupFile.Verify(unfinished, written, needsAllSlots);
+            content = BackupFile.Verify(unfinished, written, check);
         });
         return (content!, new FileInfo(file).Length);
     }
@@ -100,12 +100,12 @@ internal sealed class LocalBackupStorage : IBackupStorage
     }
 
     /// <summary>Verifies the backup first, because bytes that went to a pipe cannot be withdrawn.</summary>
-    private static (BackupContent, long) WriteToStandardOutput(Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    private static (BackupContent, long) WriteToStandardOutput(Action<BackupFile.ChunkSink> produce, Action<BackupContent>? check)
     {
         if (!Console.IsOutputRedirected)
             throw new IOException("A backup is binary data, and standard output is a terminal. Redirect it, or name a file.");
         using var backup = WriteTemporary(Path.GetTempPath(), produce);
-        var content = BackupFile.Verify("The download", backup, needsAllSlots);
+        var content = BackupFile.Verify("The download", backup, check);
         backup.Position = 0;
         try
         {

@@ -62,7 +62,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
 
             if (view.Position.Index == LogIndex.Zero)
                 throw new IOException($"{directory} held no data yet at that time.");
-            var (written, _) = target.Write(sink => WriteSnapshot(view, sink), needsAllSlots: false);
+            var (written, _) = target.Write(sink => WriteSnapshot(view, sink), check: null);
             var scope = written.HasAllSlots ? "all data" : $"the data of shard {view.Shard!.Id} alone ({written.Slots.Count} slots)";
             output.WriteLine(
                 $"{target.TargetName}: {scope} as of {Describe(view.Position.Index, view.Timestamp)}, read back and verified.");

@@ -121,7 +121,8 @@ public sealed class BackupSeriesTests : IDisposable
 
     private static string NameOf(int day) => $"akkakv-2030010{day}T010000.000Z.backup";
 
-    private static BackupContent ContentOf(byte[] backup) => BackupFile.Verify("backup", new MemoryStream(backup), needsAllSlots: true);
+    private static BackupContent ContentOf(byte[] backup) =>
+        BackupFile.Verify("backup", new MemoryStream(backup), BackupFile.RequireAllSlots);
 
     private BackupSeries SeriesOf(params int[] days)
     {

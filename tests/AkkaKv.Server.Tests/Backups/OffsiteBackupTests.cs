@@ -83,7 +83,7 @@ public sealed partial class OffsiteBackupTests : ProcessTestBase
         last.Begin();
         time.Fire();
 
-        Assert.True(BackupFile.Verify("backup", new MemoryStream(idle.Next().ToArray()), needsAllSlots: true).HasKeys);
+        Assert.True(BackupFile.Verify("backup", new MemoryStream(idle.Next().ToArray()), BackupFile.RequireAllSlots).HasKeys);
         Assert.True(idle.Next().IsEmpty);
         Assert.Contains("no such backup", Assert.ThrowsAny<IOException>(() => replaced.Next()).Message);
     }

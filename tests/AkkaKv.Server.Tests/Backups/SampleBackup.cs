@@ -22,5 +22,5 @@ internal static class SampleBackup
     }
 
     public static long Write(this BackupLocation target, byte[] backup) => target.Write(
-        sink => Array.ForEach([.. backup.Chunk(50_000)], chunk => sink(chunk)), needsAllSlots: true).Length;
+        sink => Array.ForEach([.. backup.Chunk(50_000)], chunk => sink(chunk)), BackupFile.RequireAllSlots).Length;
 }

@@ -26,6 +26,7 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
         if (AdmissionRules.FindProblem(existing, fresh) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
 
+        // This can lack a permission, so it precedes the first step that cannot be undone.
         CopySettings(first, added);
         if (existing.Report.State is null)
             first.Submit(Request<ShardCreate>(ShardEncoder.Encode(existing.Report.Listing!)));
