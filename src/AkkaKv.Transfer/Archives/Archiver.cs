@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core;
-using AkkaKv.Core.Sharding;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -19,15 +18,13 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
     private static readonly TimeSpan DiscoveryIntervalMax = TimeSpan.FromSeconds(2);
 
     private readonly TextWriter _output = TextWriter.Synchronized(output);
+    private readonly StoreFinder _finder = new(servers);
 
     /// <summary>Also has the stores that have left the deployment.</summary>
     private readonly Dictionary<ClusterId, Task<bool>> _readers = [];
 
     /// <summary>The current shards, in the order of their ids.</summary>
     private volatile ImmutableList<ShardArchiver> _shards = [];
-
-    /// <summary>The newest listings that have been followed.</summary>
-    private ShardDirectory? _directory;
 
     /// <exception cref="IOException">It cannot start, cannot continue the archive, or has not stored everything at its end.</exception>
     public void Run(CancellationToken cancellation)
@@ -37,12 +34,12 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
         var bases = new BaseKeeper(() => _shards, series, options, _output);
         try
         {
-            _shards = [.. FindStores().Select(Create)];
+            _shards = [.. _finder.Begin().Select(Create)];
             bases.Refresh();
             _shards.ForEach(Start);
             _output.WriteLine($"Archiving the log into {series.Directory}. Stop with Ctrl-C or SIGTERM.");
             Task[] others = [OnThread(spool.Run), OnThread(() => bases.Run(token))];
-            Supervise(others, bases, OnDiscovered, token);
+            Supervise(others, bases, Follow, token);
             stop.Cancel();
 
             var storing = Task.WhenAll(_readers.Values).ContinueWith(_ => spool.Complete(), TaskScheduler.Default);
@@ -59,66 +56,41 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
             throw new IOException($"{series.Directory} cannot be continued, and stays as it is. {misfit.Message}", misfit);
         }
 
-        ShardArchiver Create((MappedShard Shard, ClusterId Cluster) store) =>
+        ShardArchiver Create(ListedStore store) =>
             new(store.Shard, store.Cluster, open(), spool, () => bases.Newest, options.Interval, _output);
 
         void Start(ShardArchiver shard) => _readers[shard.Cluster] = Task.Factory.StartNew(
             () => shard.Run(token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-        void OnDiscovered(DeploymentMap map)
+        void Follow()
         {
-            // A server that is behind may still list a store that has left, or not list a new one yet.
-            var stores = StoresOf(map);
+            var stores = _finder.Update(_shards.ConvertAll(static shard => shard.Tail.Servers));
             var known = stores.ConvertAll(store => _shards.Find(shard => shard.Cluster == store.Cluster));
-            if (known.TrueForAll(static shard => shard is null) || map.Directory is not { } directory)
-                return;
-            var followed = _directory?.Deployment == directory.Deployment ? _directory : null;
-            if (!stores.Where((_, i) => known[i] is null).All(store => MayStart(store.Shard.Id, directory, followed)))
-                return;
+            var added = stores.Where((_, i) => known[i] is null).ToList();
 
-            _directory = followed?.Merge(directory) ?? directory;
-            var added = stores.Where((_, i) => known[i] is null).Select(Create).ToList();
-            var left = _shards.FindAll(shard => directory.Shards.ElementAtOrDefault(shard.Id) is { } listing
-                && (listing.IsRemoved || listing.Cluster != shard.Cluster));
+            // A store that has left can be put back. It is read again when its earlier reader has ended.
+            if (added.Exists(store => _readers.GetValueOrDefault(store.Cluster) is { IsCompletedSuccessfully: false }))
+                return;
             foreach (var (store, shard) in stores.Zip(known))
                 shard?.Tail.Named = store.Shard.Servers;
-            _shards = [.. _shards.Except(left).Concat(added).OrderBy(static shard => shard.Id)];
-            left.ForEach(static shard => shard.Retire());
-            added.ForEach(Start);
+            var before = _shards;
+            _shards = [.. stores.Zip(known, (store, shard) => shard ?? Create(store))];
+            before.RemoveRange(_shards).ForEach(static shard => shard.Retire());
+            _shards.RemoveRange(before).ForEach(Start);
         }
     }
 
     private static Task OnThread(Action run) =>
         Task.Factory.StartNew(run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static List<(MappedShard Shard, ClusterId Cluster)> StoresOf(DeploymentMap map) =>
-        map.Directory is { } directory ? [.. map.Shards.Select(shard => (shard, directory.Shards[shard.Id].Cluster))] : [];
-
-    /// <summary>A store that has left can be put back. It is read again when its earlier reader has ended.</summary>
-    private bool MayStart(int shard, ShardDirectory discovered, ShardDirectory? followed) =>
-        !_readers.TryGetValue(discovered.Shards[shard].Cluster, out var earlier) || (earlier.IsCompletedSuccessfully
-            && (followed?.Shards.ElementAtOrDefault(shard) is not { } listing || discovered.Shards[shard].IsNewerThan(listing)));
-
-    private List<(MappedShard Shard, ClusterId Cluster)> FindStores()
-    {
-        var map = DeploymentDiscovery.DiscoverReachable(servers);
-        if (map.Directory is not null)
-            return StoresOf(map);
-        if (map.Shards is not [var only])
-            throw new IOException("Archiving several shards needs permission for SHARD STATE.");
-        using var tail = new LogTail(only.Servers);
-        return [(only, tail.ReadEnd().Cluster)];
-    }
-
     /// <summary>Returns when the archiver must stop, or one of its threads has failed.</summary>
-    private void Supervise(Task[] others, BaseKeeper bases, Action<DeploymentMap> onDiscovered, CancellationToken stop)
+    private void Supervise(Task[] others, BaseKeeper bases, Action follow, CancellationToken stop)
     {
         var (recording, recordedAt) = (new RepeatedStep("Recording the progress for monitoring", _output), (long?)null);
         while (!stop.WaitHandle.WaitOne(options.Interval < DiscoveryIntervalMax ? options.Interval : DiscoveryIntervalMax)
             && !others.Concat(_readers.Values).Any(static task => task.IsFaulted))
         {
-            // Any store can become the first shard of a deployment.
-            onDiscovered(DeploymentDiscovery.Discover([.. _shards.SelectMany(static shard => shard.Tail.Servers).Union(servers)]));
+            follow();
             if ((recordedAt is { } last && Stopwatch.GetElapsedTime(last) < options.RecordInterval)
                 || bases.Recoverable?.TrueForAll(static shard => shard.StoredUntil > 0) != true)
             {

@@ -50,4 +50,15 @@ internal sealed record DeploymentMap(ImmutableArray<MappedShard> Shards)
     /// <summary>Returns the announced address of a server, with the login and TLS settings of another server.</summary>
     public static ServerAddress AddressOf(ShardServer server, ServerAddress template) =>
         template with { Host = server.ClientHost, Port = server.ClientPort };
+
+    /// <summary>Returns the newer listing of each shard, with its servers. Both maps need directories of one deployment.</summary>
+    public DeploymentMap Merge(DeploymentMap other)
+    {
+        var merged = Directory!.Merge(other.Directory!);
+        var shards = MatchingOf(this).UnionBy(MatchingOf(other), static shard => shard.Id).OrderBy(static shard => shard.Id);
+        return this with { Shards = [.. shards], Directory = merged };
+
+        IEnumerable<MappedShard> MatchingOf(DeploymentMap map) =>
+            map.Shards.Where(shard => !merged.Shards[shard.Id].IsNewerThan(map.Directory!.Shards[shard.Id]));
+    }
 }

@@ -164,6 +164,24 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     }
 
     [HeavyFact]
+    public async Task Shard_0_is_followed_while_the_store_that_it_replaced_still_answers()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        var (abandoned, spare) = (await StartSpareAsync(), await StartSpareAsync());
+        first.Server.Kill();
+        second.Abandon(shard: 0, abandoned);
+        await archiver.WaitForOutputAsync("is not one of 2 shards");
+
+        await RunAsync(["shard", "replace", "0", spare.Server.Address, "--from", Series, "--servers", second.Server.Address]);
+        await spare.Server.ExpectAsync("SET b new", "+OK");
+        await archiver.WaitForOutputAsync("The backup works again");
+        await archiver.StopAsync();
+
+        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
+        Assert.Equal("new"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[0].Find("b"u8)!.Value);
+    }
+
+    [HeavyFact]
     public async Task Series_of_another_deployment_is_refused()
     {
         var (_, _, archiver) = await ArchiveTwoShardsAsync();
