@@ -31,6 +31,9 @@ internal sealed class TransferStore : IDisposable
     /// <summary>Waits until the store accepts a write, which empties it.</summary>
     public Task WaitUntilReadyAsync() => Server.ExpectAsync("FLUSHALL", "+OK");
 
+    /// <summary>A store can accept writes before it knows the addresses that it announces.</summary>
+    public Task WaitUntilListedAsync() => EventuallyAsync(() => Report.Listing is not null, "the store has a listing");
+
     public Task EventuallyAsync(Func<bool> condition, string what) => Server.Process.EventuallyAsync(condition, what);
 
     /// <summary>Makes another store a shard of the deployment whose shard 0 this store is or becomes.</summary>
