@@ -18,14 +18,19 @@ public sealed class DeploymentMapTests
             static map => Assert.Equal(["0 shard0", "1 shard7", "3 shard3"], Describe(map)));
     }
 
-    [Fact]
-    public void Merge_keeps_the_known_address_of_an_unchanged_shard()
+    [Theory]
+    [InlineData(0, 1, "0 tunnel")]
+    [InlineData(0, 2, "0 tunnel")]
+    [InlineData(7, 2, "0 shard7")]
+    public void Merge_keeps_an_unannounced_address_until_its_store_is_replaced(int store, int version, string expected)
     {
         var known = MapOf(Old);
         var tunnel = known.Shards[0] with { Servers = [new ServerAddress("tunnel", 7001)] };
         known = known with { Shards = known.Shards.SetItem(0, tunnel) };
 
-        Assert.Equal(["0 tunnel", "1 shard1", "2 shard2"], Describe(known.Merge(MapOf(Old))));
+        var merged = known.Merge(MapOf(Old.With(0, TestShards.Listing(store) with { Version = version })));
+
+        Assert.Equal([expected, "1 shard1", "2 shard2"], Describe(merged));
     }
 
     private static DeploymentMap MapOf(ShardDirectory directory)

@@ -106,15 +106,16 @@ internal sealed class BaseKeeper(
     private static BackupFile.ChunkSink Interruptible(BackupFile.ChunkSink sink, CancellationToken stop) =>
         bytes => sink(stop.IsCancellationRequested ? throw new OperationCanceledException(stop) : bytes);
 
-    private static void RequireSameStore(BackupContent content, List<ArchiveProgress> shards)
+    /// <summary>The logs cannot continue a backup of other stores, such as the empty successor of shard 0, which has all slots.</summary>
+    private void RequireSameStores(BackupContent content)
     {
         BackupFile.RequireAllSlots(content);
-        if (!content.Parts.Any(part => shards.Exists(shard => shard.Cluster == part.Cluster)))
-            throw new IOException("Another store has answered at the addresses of this one.");
-
-        // During a replacement of shard 0, the other shards list a store that is still empty and has all slots.
-        if (content.Parts[0].Shard is null && shards.Count > 1)
-            throw new IOException($"The store is not one of {shards.Count} shards. If `akkakv shard replace` has failed, run it again.");
+        if (!content.Parts.Select(static part => part.Cluster).ToHashSet().SetEquals(readShards().Select(static shard => shard.Cluster)))
+        {
+            throw new IOException(
+                "Other stores have answered than those that are archived. If the shards are changing, that passes. If `akkakv shard "
+                + "replace` has failed, run it again. Otherwise restart the archiver.");
+        }
     }
 
     private List<ArchiveProgress>? ReadProgress() =>
@@ -143,8 +144,7 @@ internal sealed class BaseKeeper(
 
         ImmutableArray<ServerAddress> servers = [.. readShards()[0].Tail.Servers];
         var (content, length) = backup.Write(
-            sink => LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false),
-            received => RequireSameStore(received, shards));
+            sink => LiveBackup.Download(servers, Interruptible(sink, stop), progress, allowsPartial: false), RequireSameStores);
         var parts = content.Parts.Select(static part => new SnapshotHead(part.Cluster, part.Applied, part.Timestamp));
         (_newest, _bytesAtNewest) = (new BaseBackup(backup, [.. parts], length), shards.Sum(static shard => shard.Bytes));
         output.WriteLine($"{backup}: all data {content.Origin}, {TextFormat.Bytes(length)}, read back and verified.");

@@ -41,8 +41,10 @@ internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
         if (directory.Deployment == _map?.Directory!.Deployment)
             return Adopt(_map.Merge(answer));
 
-        // Any store can become the first shard of a new deployment.
-        return _stores.Exists(store => store.Cluster == directory.Shards[0].Cluster) ? Adopt(answer) : _stores;
+        // Any store can found or join a deployment.
+        return _stores.Exists(store => directory.Members.Any(id => directory.Shards[id].Cluster == store.Cluster))
+            ? Adopt(answer)
+            : _stores;
     }
 
     private List<ListedStore> Adopt(DeploymentMap map)

@@ -56,9 +56,17 @@ internal sealed record DeploymentMap(ImmutableArray<MappedShard> Shards)
     {
         var merged = Directory!.Merge(other.Directory!);
         var shards = MatchingOf(this).UnionBy(MatchingOf(other), static shard => shard.Id).OrderBy(static shard => shard.Id);
-        return this with { Shards = [.. shards], Directory = merged };
+        return this with { Shards = [.. shards.Select(WithContact)], Directory = merged };
 
         IEnumerable<MappedShard> MatchingOf(DeploymentMap map) =>
             map.Shards.Where(shard => !merged.Shards[shard.Id].IsNewerThan(map.Directory!.Shards[shard.Id]));
+
+        // An address that is not announced may be the only one at which the store can be reached.
+        MappedShard WithContact(MappedShard shard) =>
+            Shards.FirstOrDefault(own => own.Id == shard.Id)?.Servers[0] is { } first
+            && Directory.Shards[shard.Id] is var listing && listing.Cluster == merged.Shards[shard.Id].Cluster
+            && !listing.Servers.Any(server => AddressOf(server, first) == first)
+                ? shard with { Servers = [.. shard.Servers.Prepend(first).Distinct()] }
+                : shard;
     }
 }

@@ -170,7 +170,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         var (abandoned, spare) = (await StartSpareAsync(), await StartSpareAsync());
         first.Server.Kill();
         second.Abandon(shard: 0, abandoned);
-        await archiver.WaitForOutputAsync("is not one of 2 shards");
+        await archiver.WaitForOutputAsync("Other stores have answered");
 
         await RunAsync(["shard", "replace", "0", spare.Server.Address, "--from", Series, "--servers", second.Server.Address]);
         await spare.Server.ExpectAsync("SET b new", "+OK");
@@ -179,6 +179,23 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
 
         await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
         Assert.Equal("new"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[0].Find("b"u8)!.Value);
+    }
+
+    [HeavyFact]
+    public async Task Store_that_joins_a_deployment_is_archived_with_the_other_shard()
+    {
+        var (first, second) = (await StartSpareAsync(), await StartSpareAsync());
+        var archiver = Follow(second.Server);
+        await archiver.WaitUntilStoredAsync();
+
+        await first.AddAsync(second);
+        await archiver.WaitForOutputAsync("of 2 shards");
+        await first.Server.ExpectAsync("SET b first", "+OK");
+        await archiver.StopAsync();
+
+        Assert.InRange(Backups.Count, 2, 3);
+        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
+        Assert.Equal("first"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[0].Find("b"u8)!.Value);
     }
 
     [HeavyFact]
@@ -205,7 +222,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         first.Server.Kill();
 
         second.Abandon(shard: 0, spare);
-        await archiver.WaitForOutputAsync("is not one of 2 shards");
+        await archiver.WaitForOutputAsync("Other stores have answered");
 
         Assert.Equal(backups, Backups);
         await RunAsync(["shard", "replace", "0", spare.Server.Address, "--from", Series, "--servers", second.Server.Address]);
@@ -296,6 +313,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     {
         var spare = Own(new TransferStore(isClusterMode: true));
         await spare.WaitUntilReadyAsync();
+        await spare.WaitUntilListedAsync();
         return spare;
     }
 
