@@ -48,10 +48,12 @@ internal static class DefinitionLimit
         || BytesOf(log, log.FindTable, SystemTables.LoadedScripts, SystemTables.UnsharedScripts) + bytes <= HalfOf(log);
 
     /// <summary>Returns the error if a store outside a deployment has too many definitions to become shard 0; otherwise null.</summary>
-    public static string? CheckFirstShard(ApplyContext log) =>
-        log is { Features.LimitsDefinitions: true, Gate: not null } && Kinds.Any(size => size(log, log.FindTable) > TransferBytesMax(log))
-            ? TransferError
-            : null;
+    public static string? CheckFirstShard(ApplyContext log)
+    {
+        if (log is not { Features.LimitsDefinitions: true, Gate: not null }) return null;
+        var max = TransferBytesMax(log);
+        return Kinds.Any(size => size(log, log.FindTable, stopAbove: max) > max) ? TransferError : null;
+    }
 
     /// <summary>Returns the error if the commit of an area may grow the definitions too far; otherwise null.</summary>
     public static string? CheckCommit(ApplyContext log, StagingArea area)
