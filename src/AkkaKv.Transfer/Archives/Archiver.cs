@@ -64,19 +64,18 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
 
         void Follow()
         {
-            var stores = _finder.Update(_shards.ConvertAll(static shard => shard.Tail.Servers));
-            var known = stores.ConvertAll(store => _shards.Find(shard => shard.Cluster == store.Cluster));
-            var added = stores.Where((_, i) => known[i] is null).ToList();
+            var before = _shards;
+            var stores = _finder.Update(before.ConvertAll(static shard => shard.Tail.Servers));
 
             // A store that has left can be put back. It is read again when its earlier reader has ended.
-            if (added.Exists(store => _readers.GetValueOrDefault(store.Cluster) is { IsCompletedSuccessfully: false }))
+            if (stores.Exists(store => Find(store) is null && _readers.GetValueOrDefault(store.Cluster)?.IsCompletedSuccessfully == false))
                 return;
-            foreach (var (store, shard) in stores.Zip(known))
-                shard?.Tail.Named = store.Shard.Servers;
-            var before = _shards;
-            _shards = [.. stores.Zip(known, (store, shard) => shard ?? Create(store))];
+            stores.ForEach(store => Find(store)?.Tail.Named = store.Shard.Servers);
+            _shards = [.. stores.Select(store => Find(store) ?? Create(store))];
             before.RemoveRange(_shards).ForEach(static shard => shard.Retire());
             _shards.RemoveRange(before).ForEach(Start);
+
+            ShardArchiver? Find(ListedStore store) => before.Find(shard => shard.Cluster == store.Cluster);
         }
     }
 

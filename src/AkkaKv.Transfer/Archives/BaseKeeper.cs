@@ -113,8 +113,9 @@ internal sealed class BaseKeeper(
         if (!content.Parts.Select(static part => part.Cluster).ToHashSet().SetEquals(readShards().Select(static shard => shard.Cluster)))
         {
             throw new IOException(
-                "Other stores have answered than those that are archived. If the shards are changing, that passes. If `akkakv shard "
-                + "replace` has failed, run it again. Otherwise restart the archiver.");
+                "Other stores have answered than those that are archived. That is expected while a shard is added or replaced. If `akkakv "
+                + "shard replace` has failed, run it again. Otherwise make sure that the archiver's user may run SHARD STATE, and restart "
+                + "the archiver.");
         }
     }
 

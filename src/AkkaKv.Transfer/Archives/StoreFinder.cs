@@ -9,7 +9,8 @@ internal sealed record ListedStore(MappedShard Shard, ClusterId Cluster);
 
 /// <summary>
 /// Finds out which stores make up a deployment at present. No single answer tells that, because a server can be behind, and a store can
-/// miss that it was replaced. So all shards are asked in turn, and their directories are merged (rule S2).
+/// miss that it was replaced. So all shards are asked in turn, and their directories are merged (rule S2). Unlike
+/// <see cref="DeploymentClient"/>, it also follows a store that founds or joins a deployment, and a shard that changes its store.
 /// </summary>
 internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
 {
@@ -18,7 +19,7 @@ internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
     private int _turn;
 
     /// <summary>Returns the stores that the named servers know of.</summary>
-    /// <exception cref="IOException">No server is reachable, or none may tell.</exception>
+    /// <exception cref="IOException">No server is reachable, or the user lacks the permission to list the stores.</exception>
     public List<ListedStore> Begin()
     {
         var map = DeploymentDiscovery.DiscoverReachable(named);

@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -23,8 +24,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await RunAsync(["backup", Series, "--list"], 0, "the shards change");
         await RunAsync(["backup", Series, "--check"], ExitCode.RuntimeFailure, "The archived log of shard 1 ends at", "has 1 problem");
         await RunAsync(["backup", Folder.At("refused"), "--from", Series], ExitCode.RuntimeFailure, "--until end");
-        await RunAsync(["backup", Folder.At("newest"), "--from", Series, "--until", "end"]);
-        Assert.NotNull(BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8));
+        Assert.Equal("second", await RecoverKeyAsync(shard: 1, "a", "--until", "end"));
 
         await ReplaceSecondAsync(first);
     }
@@ -144,6 +144,24 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     }
 
     [HeavyFact]
+    public async Task Time_before_a_replacement_has_the_data_of_the_old_store()
+    {
+        var (first, second, archiver) = await ArchiveTwoShardsAsync();
+        var time = second.Server.ReadTime();
+        await Wait.UntilAsync(() => Math.Min(first.Server.ReadTime(), second.Server.ReadTime()) > time);
+        await second.Server.ExpectAsync("SET a later", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        second.Server.Kill();
+        var successor = await ReplaceSecondAsync(first);
+        await successor.Server.ExpectAsync("SET a successor", "+OK");
+        await archiver.WaitUntilStoredAsync();
+        await archiver.StopAsync();
+
+        Assert.Equal("second", await RecoverKeyAsync(shard: 1, "a", "--until", $"{DateTimeOffset.FromUnixTimeMilliseconds(time):O}"));
+        Assert.Equal("successor", await RecoverKeyAsync(shard: 1, "a"));
+    }
+
+    [HeavyFact]
     public async Task Store_that_is_put_back_is_archived_again()
     {
         var (first, second, archiver) = await ArchiveTwoShardsAsync();
@@ -159,8 +177,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await archiver.WaitUntilStoredAsync();
         await archiver.StopAsync();
 
-        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
-        Assert.Equal("back"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[1].Find("a"u8)!.Value);
+        Assert.Equal("back", await RecoverKeyAsync(shard: 1, "a"));
     }
 
     [HeavyFact]
@@ -177,8 +194,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await archiver.WaitForOutputAsync("The backup works again");
         await archiver.StopAsync();
 
-        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
-        Assert.Equal("new"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[0].Find("b"u8)!.Value);
+        Assert.Equal("new", await RecoverKeyAsync(shard: 0, "b"));
     }
 
     [HeavyFact]
@@ -193,9 +209,9 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await first.Server.ExpectAsync("SET b first", "+OK");
         await archiver.StopAsync();
 
+        // The join calls for a new backup, but not for one at every poll. The bound allows for one that is taken while the store joins.
         Assert.InRange(Backups.Count, 2, 3);
-        await RunAsync(["backup", Folder.At("newest"), "--from", Series]);
-        Assert.Equal("first"u8, BackupFile.Read(BackupAt("newest"), static _ => new SnapshotReader()).Parts[0].Find("b"u8)!.Value);
+        Assert.Equal("first", await RecoverKeyAsync(shard: 0, "b"));
     }
 
     [HeavyFact]
@@ -307,6 +323,15 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await Wait.UntilAsync(
             () => Directory.EnumerateFiles(Series, "*.log", SearchOption.AllDirectories).Any(file => NameOf(file).Until >= now));
         await Assert.ThrowsAsync<IOException>(archiver.StopAsync);
+    }
+
+    /// <summary>Returns the value of a key in a backup that is recovered from the series.</summary>
+    private async Task<string> RecoverKeyAsync(int shard, string key, params string[] options)
+    {
+        var name = $"{Guid.NewGuid()}";
+        await RunAsync(["backup", Folder.At(name), "--from", Series, .. options]);
+        var part = BackupFile.Read(BackupAt(name), static _ => new SnapshotReader()).Parts[shard];
+        return Encoding.ASCII.GetString(part.Find(Encoding.ASCII.GetBytes(key))!.Value);
     }
 
     private async Task<TransferStore> StartSpareAsync()
