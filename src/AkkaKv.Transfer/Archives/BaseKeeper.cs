@@ -113,9 +113,9 @@ internal sealed class BaseKeeper(
         if (!content.Parts.Select(static part => part.Cluster).ToHashSet().SetEquals(readShards().Select(static shard => shard.Cluster)))
         {
             throw new IOException(
-                "Other stores have answered than those that are archived. That is expected while a shard is added or replaced. If `akkakv "
-                + "shard replace` has failed, run it again. Otherwise make sure that the archiver's user may run SHARD STATE, and restart "
-                + "the archiver.");
+                "Other stores have answered than those that are archived. A store without shards that was replaced needs a new series. "
+                + "With shards, this is expected while one is added or replaced; if `akkakv shard replace` has failed, run it again. "
+                + "Otherwise make sure that the archiver's user may run SHARD STATE, and restart the archiver.");
         }
     }
 

@@ -42,10 +42,8 @@ internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
         if (directory.Deployment == _map?.Directory!.Deployment)
             return Adopt(_map.Merge(answer));
 
-        // Any store can found or join a deployment.
-        return _stores.Exists(store => directory.Members.Any(id => directory.Shards[id].Cluster == store.Cluster))
-            ? Adopt(answer)
-            : _stores;
+        // Only a store that is alone can found or join another deployment.
+        return _stores is [var only] && directory.Members.Any(id => directory.Shards[id].Cluster == only.Cluster) ? Adopt(answer) : _stores;
     }
 
     private List<ListedStore> Adopt(DeploymentMap map)

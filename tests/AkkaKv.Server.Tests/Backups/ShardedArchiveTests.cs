@@ -215,6 +215,23 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     }
 
     [HeavyFact]
+    public async Task Removed_shard_of_an_earlier_deployment_does_not_hide_a_current_one()
+    {
+        var (first, removed, second) = (await StartSpareAsync(), await StartSpareAsync(), await StartSpareAsync());
+        await first.AddAsync(removed);
+        await RunAsync(["shard", "remove", "1", "--servers", first.Server.Address]);
+        await first.DissolveAsync();
+        await first.AddAsync(second);
+        string[] current = [ClusterOf(first), ClusterOf(second)];
+        var finder = new StoreFinder([first.Address, removed.Address]);
+        Assert.Equal(current, finder.Begin().Select(static store => $"{store.Cluster}"));
+
+        first.Server.Kill();
+
+        Assert.Equal(current, finder.Update([[first.Address]]).Select(static store => $"{store.Cluster}"));
+    }
+
+    [HeavyFact]
     public async Task Series_of_another_deployment_is_refused()
     {
         var (_, _, archiver) = await ArchiveTwoShardsAsync();

@@ -15,7 +15,7 @@ internal sealed class TransferStore : IDisposable
 
     public TransferStore(bool isClusterMode, string settings = "")
     {
-        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}, {Patience.SingleServer}\n{settings}");
+        _cluster = new ProcessCluster(1, SettingsOf(isClusterMode, settings));
         _connection = Server.ConnectConsole();
         Server.Start();
     }
@@ -30,6 +30,19 @@ internal sealed class TransferStore : IDisposable
 
     /// <summary>Waits until the store accepts a write, which empties it.</summary>
     public Task WaitUntilReadyAsync() => Server.ExpectAsync("FLUSHALL", "+OK");
+
+    /// <summary>Ends the deployment whose last shard this store is. The server restarts without its additional settings.</summary>
+    public async Task DissolveAsync()
+    {
+        foreach (var isClusterMode in (bool[])[false, true])
+        {
+            Server.Kill();
+            _cluster.Configure(SettingsOf(isClusterMode, ""));
+            Server.Start();
+            await Server.ExpectAsync("DEL absent", ":0");
+            await EventuallyAsync(() => Report is { State: null, Listing: not null }, "the store is in no deployment");
+        }
+    }
 
     /// <summary>A store can accept writes before it knows the addresses that it announces.</summary>
     public Task WaitUntilListedAsync() => EventuallyAsync(() => Report.Listing is not null, "the store has a listing");
@@ -71,4 +84,7 @@ internal sealed class TransferStore : IDisposable
         _connection.Dispose();
         _cluster.Dispose();
     }
+
+    private static string SettingsOf(bool isClusterMode, string others) =>
+        $"redis-cluster = {(isClusterMode ? "on" : "off")}, {Patience.SingleServer}\n{others}";
 }
