@@ -59,8 +59,8 @@ internal sealed class OutgoingStream(
     private IPAddress[] _addresses = [];
     private int _attempts;
 
-    /// <summary>The greetings that have timed out since the stream was last open.</summary>
-    private int _lateGreetings;
+    /// <summary>The greetings that have timed out, and the TLS handshakes that have failed, since the stream was last open.</summary>
+    private int _lateGreetings, _failedHandshakes;
 
     /// <summary>The deadline of the current phase, or the end of the back-off.</summary>
     private long _until;
@@ -278,7 +278,7 @@ internal sealed class OutgoingStream(
     private void Open()
     {
         _phase = Phase.Open;
-        (_attempts, _lateGreetings) = (0, 0);
+        (_attempts, _lateGreetings, _failedHandshakes) = (0, 0, 0);
         _inFlightBytes = 0;
         _lastWarning = null;
         Send();
@@ -335,7 +335,7 @@ internal sealed class OutgoingStream(
     /// <param name="problem">The possible TLS failure, or null.</param>
     private void OnHandshakeFailed(string? problem)
     {
-        if (problem is null || _attempts == 0)
+        if (problem is null || ++_failedHandshakes == 1)
         {
             Retry(); // A single failure may just be a peer that exited during the handshake.
             return;

@@ -93,6 +93,26 @@ public sealed class SecureStreamTests : IDisposable
         Assert.Equal(0, listener.ReceivedCount);
     }
 
+    [Fact]
+    public void Peer_that_was_down_and_then_exits_during_a_handshake_is_not_called_untrusted()
+    {
+        var (endpoints, certificate) = (StreamServer.CreateEndpoints(2), CertificateOf(_certificates));
+        using var sender = new StreamServer(0, endpoints, certificate);
+        var enough = Environment.TickCount64 + 200; // Long enough for a refused connection.
+        SendUntil(sender, () => Environment.TickCount64 > enough);
+        using var exiting = new TcpListener(IPAddress.Loopback, endpoints[1].Port);
+        exiting.Start();
+        SendUntil(sender, exiting.Pending);
+        using var connection = exiting.AcceptSocket();
+        exiting.Stop();
+        connection.Shutdown(SocketShutdown.Send);
+
+        using var listener = new StreamServer(1, endpoints, certificate);
+        sender.AwaitConnection(listener);
+
+        Assert.DoesNotContain(sender.Log.Lines, static line => line.Contains("is not trusted", StringComparison.Ordinal));
+    }
+
     private static void SendUntil(StreamServer sender, Func<bool> condition) => sender.PingUntil(1, () =>
     {
         sender.Send(1, NumberedMessages.Small(sender.Id, 7));
