@@ -32,6 +32,7 @@ public sealed class LostFilesTests : ProcessTestBase
         Prerequisite.RequireLinux("watching the data directory");
         var cluster = NewCluster(size, "tiering = on, max-memory = 2MiB");
         await cluster.StartAllAsync();
+        await cluster.SettledLeaderAsync(); // Servers without their files cannot finish an election.
         var first = cluster[1];
         await FillAsync(first);
 
