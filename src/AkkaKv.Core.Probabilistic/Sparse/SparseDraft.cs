@@ -145,6 +145,9 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
         {
             if (bytes is null) writer.Remove(key);
             else writer.Put(key, bytes);
+
+            // The bytes are charged once, so the draft must let go of each element that the writer has copied.
+            _elements!.Remove(key);
         }
 
         if (_chunks is null) return writer.Value.Elements;

@@ -196,6 +196,33 @@ public sealed class SparseValueTests
         }
     }
 
+    [Fact]
+    public void ADraftReleasesTheElementsThatItHasStored()
+    {
+        var (region, stored) = (new Region(1, 3 * SparseValue.ChunkBytes), new SparseValue(new SparseBuilder().Complete([1])));
+        var draft = new SparseDraft(stored, workMax: long.MaxValue, memoryMax: long.MaxValue);
+        var chunks = Enumerable.Range(0, 3).Select(PutChunk).ToList();
+        var writer = new TreeWriter();
+        writer.Acquire();
+
+        var value = new SparseValue(draft.Apply(new SparseWriter(stored, writer, isJournaled: false)));
+        GC.Collect();
+
+        // A local variable of code without optimizations may keep the last one alive.
+        Assert.DoesNotContain(chunks[..^1], static chunk => chunk.IsAlive);
+        var copy = new byte[region.Length];
+        value.CopyTo(region, 0, copy);
+        Assert.False(copy.AsSpan().ContainsAnyExcept((byte)1));
+        GC.KeepAlive(draft);
+
+        WeakReference PutChunk(int index)
+        {
+            var chunk = Enumerable.Repeat((byte)1, SparseValue.ChunkBytes).ToArray();
+            draft.Put(region.KeyOf(index), chunk);
+            return new WeakReference(chunk);
+        }
+    }
+
     [Theory]
     [InlineData("BF.RESERVE key 1e-300 1000000", "BF.MADD key", 100)]
     [InlineData("BF.RESERVE key 0.01 1000000000", "DUMP key", 0)]
