@@ -65,6 +65,7 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
         void Follow()
         {
             var before = _shards;
+            var known = before.ToLookup(static shard => shard.Cluster);
             var stores = _finder.Update(before.ConvertAll(static shard => shard.Tail.Servers));
 
             // A store that has left can be put back. It is read again when its earlier reader has ended.
@@ -75,7 +76,7 @@ internal sealed class Archiver(ImmutableArray<ServerAddress> servers, Func<Backu
             before.RemoveRange(_shards).ForEach(static shard => shard.Retire());
             _shards.RemoveRange(before).ForEach(Start);
 
-            ShardArchiver? Find(ListedStore store) => before.Find(shard => shard.Cluster == store.Cluster);
+            ShardArchiver? Find(ListedStore store) => known[store.Cluster].FirstOrDefault();
         }
     }
 

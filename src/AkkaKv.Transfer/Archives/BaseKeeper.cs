@@ -110,13 +110,14 @@ internal sealed class BaseKeeper(
     private void RequireSameStores(BackupContent content)
     {
         BackupFile.RequireAllSlots(content);
-        if (!content.Parts.Select(static part => part.Cluster).ToHashSet().SetEquals(readShards().Select(static shard => shard.Cluster)))
-        {
-            throw new IOException(
-                "Other stores have answered than those that are archived. A store without shards that was replaced needs a new series. "
-                + "With shards, this is expected while one is added or replaced; if `akkakv shard replace` has failed, run it again. "
-                + "Otherwise make sure that the archiver's user may run SHARD STATE, and restart the archiver.");
-        }
+        var (answered, archived) = (content.Parts.Select(static part => part.Cluster).ToHashSet(), readShards());
+        if (answered.SetEquals(archived.Select(static shard => shard.Cluster)))
+            return;
+        throw new IOException(answered.Count == 1 && archived.Count == 1
+            ? "Another store has answered than the one that is archived. If it has replaced that one, give it a new series."
+            : "Other stores have answered than those that are archived. That is expected while a shard is added or replaced. If `akkakv "
+                + "shard replace` has failed, run it again. Otherwise make sure that the archiver's user may run SHARD STATE, and restart "
+                + "the archiver.");
     }
 
     private List<ArchiveProgress>? ReadProgress() =>

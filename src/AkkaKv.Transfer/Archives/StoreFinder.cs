@@ -42,8 +42,10 @@ internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
         if (directory.Deployment == _map?.Directory!.Deployment)
             return Adopt(_map.Merge(answer));
 
-        // Only a store that is alone can found or join another deployment.
-        return _stores is [var only] && directory.Members.Any(id => directory.Shards[id].Cluster == only.Cluster) ? Adopt(answer) : _stores;
+        // Only a store that is alone can found or join another deployment. Any other store may report one that has ended.
+        var hasJoined = _stores is [var only] && answer.Reporter == only.Cluster
+            && directory.Members.Any(id => directory.Shards[id].Cluster == only.Cluster);
+        return hasJoined ? Adopt(answer) : _stores;
     }
 
     private List<ListedStore> Adopt(DeploymentMap map)

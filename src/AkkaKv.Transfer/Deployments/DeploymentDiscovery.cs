@@ -45,7 +45,7 @@ internal static class DeploymentDiscovery
             var map = report.State is null ? null : DeploymentMap.Of(report.State, servers.Current, report.ServerId);
             if (report is { IsReady: true, State: null or { Listing.IsRemoved: false } })
             {
-                found = map ?? single;
+                found = map is null ? single : map with { Reporter = report.Listing?.Cluster };
                 return true;
             }
 

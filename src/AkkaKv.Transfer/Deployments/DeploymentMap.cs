@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.RespClient;
 
@@ -21,6 +22,9 @@ internal sealed record DeploymentMap(ImmutableArray<MappedShard> Shards)
 
     /// <summary>The directory; null outside a deployment, and if the user lacks the permission to read it.</summary>
     public ShardDirectory? Directory { get; init; }
+
+    /// <summary>The store that has reported the directory; null if that report may be outdated.</summary>
+    public ClusterId? Reporter { get; init; }
 
     /// <summary>Returns the map of a store outside a deployment: one shard with all slots and exactly the given servers.</summary>
     public static DeploymentMap OfSingleStore(ImmutableArray<ServerAddress> servers) => new([new MappedShard(0, SlotSet.All, servers)]);

@@ -209,7 +209,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await first.Server.ExpectAsync("SET b first", "+OK");
         await archiver.StopAsync();
 
-        // The join calls for a new backup, but not for one at every poll. The bound allows for one that is taken while the store joins.
+        // The join calls for a new backup, but not for one at every poll.
         Assert.InRange(Backups.Count, 2, 3);
         Assert.Equal("first", await RecoverKeyAsync(shard: 0, "b"));
     }
@@ -229,6 +229,24 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         first.Server.Kill();
 
         Assert.Equal(current, finder.Update([[first.Address]]).Select(static store => $"{store.Cluster}"));
+    }
+
+    [HeavyFact]
+    public async Task Removed_shard_does_not_return_a_store_to_an_earlier_deployment()
+    {
+        var (first, removed, last) = (await StartSpareAsync(), await StartSpareAsync(), await StartSpareAsync());
+        await first.AddAsync(removed);
+        await first.AddAsync(last);
+        await RunAsync(["shard", "remove", "1", "--servers", first.Server.Address]);
+        await RunAsync(["shard", "remove", "2", "--servers", first.Server.Address]);
+        last.Server.Kill();
+        await first.DissolveAsync();
+        var finder = new StoreFinder([first.Address, removed.Address]);
+        var alone = Assert.Single(finder.Begin());
+
+        first.Server.Kill();
+
+        Assert.Equal(alone, Assert.Single(finder.Update([[first.Address]])));
     }
 
     [HeavyFact]
