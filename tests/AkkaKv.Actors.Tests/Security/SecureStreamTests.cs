@@ -98,8 +98,7 @@ public sealed class SecureStreamTests : IDisposable
     {
         var (endpoints, certificate) = (StreamServer.CreateEndpoints(2), CertificateOf(_certificates));
         using var sender = new StreamServer(0, endpoints, certificate);
-        var enough = Environment.TickCount64 + 200; // Long enough for a refused connection.
-        SendUntil(sender, () => Environment.TickCount64 > enough);
+        SendUntil(sender, () => sender.FailedAttemptsTo(1) > 0);
         using var exiting = new TcpListener(IPAddress.Loopback, endpoints[1].Port);
         exiting.Start();
         SendUntil(sender, exiting.Pending);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using System.Runtime.CompilerServices;
 using Akka.Dispatch;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -63,6 +64,9 @@ internal sealed class StreamServer : IDisposable
     /// <summary>Returns unused loopback endpoints.</summary>
     public static ImmutableArray<DnsEndPoint> CreateEndpoints(int count) =>
         [.. FreePorts.Take(count).Select(port => new DnsEndPoint("127.0.0.1", port))];
+
+    /// <summary>Returns how many connections to another server have failed since one was last open.</summary>
+    public int FailedAttemptsTo(int to) => Volatile.Read(ref AttemptsOf(_outgoing[to]));
 
     /// <summary>Sends messages to another server with a single flush.</summary>
     public void Send(int to, params PeerMessage[] messages) => Post(() =>
@@ -129,6 +133,9 @@ internal sealed class StreamServer : IDisposable
     public void Post(Action action) => _turns.Add(new ActionRunnable(action));
 
     public void Dispose() => Assert.True(_loop.Stop(Timeout));
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_attempts")]
+    private static extern ref int AttemptsOf(OutgoingStream stream);
 
     private void OnReceived(ReplicaId from, ReadOnlyMemory<byte> message)
     {

@@ -95,7 +95,7 @@ public sealed class LuaCostTests
     public void TheSearchFindsWhatBasicMeteringLeavesOut(string statement, params string[] operands)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "It reads the thread's CPU time from Linux.");
-        Assert.NotNull(FindSlowness(new LuaProbe(statement, operands), LuaMetering.Basic, 2 * LargeSize));
+        Assert.NotNull(FindSlowness(new LuaProbe(statement, operands), LuaMetering.Basic, 2 * LargeSize, SmallSize / 8));
     }
 
     /// <summary>The limit on the stack keeps these too short for their CPU time to be measured on a fast machine.</summary>
@@ -112,8 +112,8 @@ public sealed class LuaCostTests
     private static string? FindAllocation(LuaProbe probe) => probe.Run(LargeSize / 2).Concat(probe.Run(LargeSize / 2, lacksMemory: true))
         .Select(static cost => cost.FindAllocation(AllocationFactor, FreeBytes)).FirstOrDefault(static fault => fault is not null);
 
-    private static string? FindSlowness(LuaProbe probe, LuaMetering metering, int largeSize = LargeSize) =>
-        Cost.FindSlowness(() => probe.Run(largeSize, metering)[^1], () => probe.Run(SmallSize, metering)[^1]);
+    private static string? FindSlowness(LuaProbe probe, LuaMetering metering, int largeSize = LargeSize, int smallSize = SmallSize) =>
+        Cost.FindSlowness(() => probe.Run(largeSize, metering)[^1], () => probe.Run(smallSize, metering)[^1]);
 
     /// <summary>Gives each statement every single operand, and seeded samples of two or three. Indexing always gets all pairs.</summary>
     private static IEnumerable<LuaProbe> Probes(int samples, bool hasAllPairs = false)
