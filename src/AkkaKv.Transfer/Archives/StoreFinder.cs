@@ -42,10 +42,9 @@ internal sealed class StoreFinder(ImmutableArray<ServerAddress> named)
         if (directory.Deployment == _map?.Directory!.Deployment)
             return Adopt(_map.Merge(answer));
 
-        // Only a store that is alone can found or join another deployment. Any other store may report one that has ended.
-        var hasJoined = _stores is [var only] && answer.Reporter == only.Cluster
-            && directory.Members.Any(id => directory.Shards[id].Cluster == only.Cluster);
-        return hasJoined ? Adopt(answer) : _stores;
+        // Shard 0 is never removed, so the deployment is that of the first store. Any other store may report one that has ended.
+        var first = _stores[0].Cluster;
+        return answer.Reporter == first && directory.Members.Any(id => directory.Shards[id].Cluster == first) ? Adopt(answer) : _stores;
     }
 
     private List<ListedStore> Adopt(DeploymentMap map)

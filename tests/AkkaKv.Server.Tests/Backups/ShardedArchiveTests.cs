@@ -215,16 +215,17 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
     }
 
     [HeavyFact]
-    public async Task Removed_shard_of_an_earlier_deployment_does_not_hide_a_current_one()
+    public async Task Next_deployment_of_shard_0_is_followed_whatever_a_removed_shard_reports()
     {
         var (first, removed, second) = (await StartSpareAsync(), await StartSpareAsync(), await StartSpareAsync());
         await first.AddAsync(removed);
+        var finder = new StoreFinder([first.Address, removed.Address]);
+        Assert.Equal(2, finder.Begin().Count);
         await RunAsync(["shard", "remove", "1", "--servers", first.Server.Address]);
         await first.DissolveAsync();
         await first.AddAsync(second);
         string[] current = [ClusterOf(first), ClusterOf(second)];
-        var finder = new StoreFinder([first.Address, removed.Address]);
-        Assert.Equal(current, finder.Begin().Select(static store => $"{store.Cluster}"));
+        Assert.Equal(current, finder.Update([[first.Address]]).Select(static store => $"{store.Cluster}"));
 
         first.Server.Kill();
 
