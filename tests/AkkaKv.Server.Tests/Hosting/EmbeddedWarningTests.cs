@@ -17,21 +17,22 @@ public sealed class EmbeddedWarningTests
         using var folder = new TemporaryFolder();
         using var events = new RecentEvents();
         var ports = ServerPorts.Free();
-        var options = new KeyValueStoreOptions
+        using var store = new KeyValueStore(new KeyValueStoreOptions
         {
             Servers = [new(1, "127.0.0.1", ports.Cluster, ports.Client)],
             ServerId = 1,
             DataDirectory = folder.Root,
             MaxClients = Clients,
-        };
+        });
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(events).SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddAkka(
-            "shop", akka => akka.ConfigureLoggers(static log => log.ClearLoggers().AddLoggerFactory()).WithKeyValueStore(options));
+            "shop", akka => akka.ConfigureLoggers(static log => log.ClearLoggers().AddLoggerFactory()).WithKeyValueStore(store));
         using var host = builder.Build();
 
         await host.StartAsync();
         await host.StopAsync();
+        await store.WhenClosed.WaitAsync(Wait.Timeout);
 
         var warning = $"lowers max-clients from {Clients} to {OpenFileLimit.ClientsMax}";
         Assert.Contains(events.All, line => line.Text.Contains(warning, StringComparison.Ordinal));
