@@ -114,7 +114,7 @@ internal sealed class BaseKeeper(
         if (answered.SetEquals(archived.Select(static shard => shard.Cluster)))
             return;
         throw new IOException(answered.Count == 1 && archived.Count == 1
-            ? "Another store has answered than the one that is archived. If it has replaced that one, give it a new series."
+            ? "Another store has answered than the one that is archived. If it has replaced that one, give the new store a new series."
             : "Other stores have answered than those that are archived. That is expected while a shard is added or replaced. If `akkakv "
                 + "shard replace` has failed, run it again. Otherwise make sure that the archiver's user may run SHARD STATE, and restart "
                 + "the archiver.");

@@ -166,6 +166,21 @@ public sealed class ResumedArchiveTests : ArchiveTestBase
             RunAsync(["backup", Series, "--follow", "--servers", server.Address], ExitCode.RuntimeFailure, "does not continue");
     }
 
+    [HeavyFact]
+    public async Task New_store_at_the_address_of_the_archived_one_is_not_backed_up()
+    {
+        var server = await StartServerAsync();
+        var archiver = Follow(server);
+        await archiver.WaitUntilStoredAsync();
+        await RestartAsync(server, () => Directory.Delete(server.DataDirectory, recursive: true));
+
+        // An empty series calls for a backup.
+        Backups.ForEach(File.Delete);
+        await archiver.WaitForOutputAsync("Another store has answered");
+
+        Assert.Empty(Backups);
+    }
+
     private static async Task RestartAsync(ServerUnderTest server, Action whileStopped)
     {
         await server.StopCleanlyAsync();

@@ -209,7 +209,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await first.Server.ExpectAsync("SET b first", "+OK");
         await archiver.StopAsync();
 
-        // The join calls for a new backup, but not for one at every poll.
+        // The join calls for a new backup, but not for one at every poll. Until it is complete, shard 0 may be backed up alone.
         Assert.InRange(Backups.Count, 2, 3);
         Assert.Equal("first", await RecoverKeyAsync(shard: 0, "b"));
     }
@@ -225,6 +225,7 @@ public sealed class ShardedArchiveTests : ArchiveTestBase
         await first.DissolveAsync();
         await first.AddAsync(second);
         string[] current = [ClusterOf(first), ClusterOf(second)];
+        Assert.Equal(current, new StoreFinder([first.Address, removed.Address]).Begin().Select(static store => $"{store.Cluster}"));
         Assert.Equal(current, finder.Update([[first.Address]]).Select(static store => $"{store.Cluster}"));
 
         first.Server.Kill();
